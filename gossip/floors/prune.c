@@ -1,12 +1,15 @@
 #include "gossip/floors/prune.h"
 
+#include <string.h>
+
 #include "gossip/floors/raise.h"
 #include "gossip/history/coverage.h"
+#include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
+#include "gossip/publish/branch_fetch.h"
 #include "gossip/state/museum.h"
-#include "gossip/values/key_index.h"
-#include "gossip/values/siblings.h"
+#include "gossip/state/outbox.h"
 
 enum {
     /* A slice ends at any of these, or when raise_is_full(). */
@@ -37,6 +40,7 @@ struct slice {
     struct raise raise;
     struct gossip_vclock allowed; /* What the members are known to allow. */
     uint64_t old_until;           /* The events up to this delivery number are old enough. */
+    uint64_t stored;              /* Events above the floor, for pass_behind(). */
 };
 
 /* Counts as if all events on its page were as large. */
@@ -145,6 +149,21 @@ static bool may_meet_first_member(const struct gossip_node *node)
              node->now_ms - node->lasting.start.ms < GOSSIP_ALONE_MS));
 }
 
+static bool is_jammed(const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_ALIVE && (peer->holdings.flags & RECEIPT_IS_JAMMED) != 0;
+}
+
+/* Jammed nodes wait for each other, so one must go first. A member that only neighbours hear gets
+ * its events from these, and they keep them for it. */
+static bool may_overtake(const struct slice *slice, const struct peer *peer)
+{
+    return (slice->flags & PRUNE_FORCED) != 0 ||
+           ((slice->flags & PRUNE_JAMMED) != 0 &&
+            (peer->holdings.flags & RECEIPT_TAKES_FLOORS) != 0 &&
+            (is_jammed(peer) || absence_is_indirect(slice->node, peer)));
+}
+
 /* Finds whether the members let an event go. Notes up to where they let its author's events go.
  * Returns an enum gossip_kept. */
 static int ask_members(struct slice *slice, struct gossip_dot dot)
@@ -155,6 +174,7 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
     bool is_alone = !is_limited && !may_meet_first_member(node);
     uint64_t least = GOSSIP_COUNTER_MAX;
     uint64_t most = 0;
+    bool overtakes = false;
     int error;
 
     for (size_t i = 0; i < node->peers.current_count; i++) {
@@ -164,7 +184,9 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
                            ? 0
                            : gossip_vclock_get(&holdings->clock, dot.author);
 
-        if (holdings_is_present(node, peer) && has < least) {
+        if (holdings_is_present(node, peer) && has < dot.seq && may_overtake(slice, peer)) {
+            overtakes = true;
+        } else if (holdings_is_present(node, peer) && has < least) {
             least = has;
             slice->pruned->member = peer->number;
         }
@@ -174,44 +196,32 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
         is_alone = false;
         most = has > most && !holdings->is_reported ? has : most;
     }
-    if (least < dot.seq && (slice->flags & PRUNE_FORCED) == 0)
+    if (least < dot.seq)
         return GOSSIP_KEPT_MEMBER;
     if (!is_alone && most < dot.seq)
         return GOSSIP_KEPT_ONLY_COPY;
-    if (least < dot.seq) {
-        slice->overtakes = true;
-        least = GOSSIP_COUNTER_MAX;
-    }
+    slice->overtakes = slice->overtakes || overtakes;
     error = gossip_vclock_set(&slice->allowed, dot.author, is_alone || least < most ? least : most);
     return error < 0 ? error : GOSSIP_KEPT_NOTHING;
 }
 
-/* A limit lets one kind of only copy go: an own put that was to expire and is replaced, while all
- * members are absent. Not at a limited member. Returns an enum gossip_kept. */
-static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const struct frame *frame)
+/* While all members are absent, a limit lets own puts with a ttl go; one that is still a value
+ * stays below the floor. So does what the node has written by itself between them: an expiry, or
+ * the start of an epoch. Not at a limited member. */
+static bool may_lose(const struct slice *slice, struct gossip_dot dot, const struct frame *frame)
 {
-    struct gossip_node *node = slice->node;
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
-    const uint8_t *bytes;
-    size_t size;
-    int result;
+    const struct gossip_node *node = slice->node;
+    const uint8_t *original;
 
-    if ((slice->flags & PRUNE_FORCED) == 0 || node->keys == NULL || node->peers.count == 0 ||
-        node->identity->certificate.limit.is_set ||
-        !members_is_self(node, node->authors.items[dot.author]->stored.key) ||
-        frame_ttl_ms(frame) == 0 || !payload_find(frame, &bytes, &size) ||
-        !frame_copy_key(frame, key))
-        return GOSSIP_KEPT_ONLY_COPY;
     for (size_t i = 0; i < node->peers.count; i++) {
         if (holdings_is_present(node, node->peers.items[i]))
-            return GOSSIP_KEPT_ONLY_COPY;
+            return false;
     }
-    result = key_index_prepare(node);
-    if (result >= 0)
-        result = siblings_count_with(node, key, dot);
-    if (result < 0 && result != GOSSIP_ERR_DAMAGED)
-        return result == GOSSIP_ERR_INDEXING ? GOSSIP_KEPT_BUSY : result;
-    return result == 0 ? GOSSIP_KEPT_NOTHING : GOSSIP_KEPT_ONLY_COPY;
+    return (slice->flags & PRUNE_FORCED) != 0 && node->peers.count > 0 &&
+           !node->identity->certificate.limit.is_set &&
+           members_is_self(node, node->authors.items[dot.author]->stored.key) &&
+           (frame_ttl_ms(frame) != 0 || frame->kind == GOSSIP_EVENT_EPOCH_OPEN ||
+            (frame->kind == GOSSIP_EVENT_CONTEXT && !supersedes_find(frame, &original)));
 }
 
 /* Returns why an event stays; GOSSIP_KEPT_NOTHING if it goes. */
@@ -236,7 +246,8 @@ static int judge(struct slice *slice, const struct gossip_event_record *event,
     if (gossip_vclock_covers_dot(&slice->allowed, event->author, event->seq))
         return GOSSIP_KEPT_NOTHING;
     kept = ask_members(slice, dot);
-    return kept == GOSSIP_KEPT_ONLY_COPY ? judge_only_copy(slice, dot, frame) : kept;
+    return kept == GOSSIP_KEPT_ONLY_COPY && may_lose(slice, dot, frame) ? GOSSIP_KEPT_NOTHING
+                                                                        : kept;
 }
 
 static int add_event(struct slice *slice, const struct gossip_event_record *event,
@@ -306,8 +317,47 @@ static uint64_t floor_in(const struct slice *slice, uint32_t author)
     return floor > 0 ? floor : slice->node->authors.items[author]->stored.floor;
 }
 
-/* Takes an author's oldest event, if another member has it and its causes are gone: 1 or 0. */
-static int take_oldest(struct slice *slice, uint32_t author)
+/* Whether the key of an author with a cut may still write our events behind it again. Below its
+ * own floor, it could verify no branch that a member brings later. */
+static bool awaits_copies(struct gossip_node *node, const struct author *author)
+{
+    bool is_own = memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
+    uint32_t owner = peers_find_key(&node->peers, author->stored.key);
+    const struct peer *peer;
+    bool has_asked = false;
+
+    if (author->proof == NULL)
+        return false;
+    for (uint32_t i = 0; is_own && i < node->peers.count; i++) {
+        peer = node->peers.items[i];
+        if (branch_fetches_are_over(node, i))
+            has_asked = true;
+        else if (holdings_is_present(node, peer) && !absence_is_indirect(node, peer))
+            return true;
+    }
+    if (owner == NO_PEER)
+        return is_own && !has_asked;
+    peer = node->peers.items[owner];
+    return holdings_takes_part(peer) && ((peer->holdings.flags & RECEIPT_HAS_BRANCHES) == 0 ||
+                                         peer->holdings.cuts != cuts_sum(node));
+}
+
+/* Out of order, the rules keep as many events as they would, though not the newest. 1 or 0. */
+static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *frame)
+{
+    const struct gossip_retention *retention = slice->retention;
+
+    if (slice->stored <= slice->pruned->events + retention->keep_events ||
+        (retention->keep_bytes > 0 && slice->raise.commit.marks.bytes <= retention->keep_bytes) ||
+        (retention->keep_from > 0 && delivery >= retention->keep_from))
+        return 0;
+    slice->old_until = 0;
+    return is_old_enough(slice, delivery, frame_time_ms(frame));
+}
+
+/* Takes an author's oldest event, if it may go and its causes are gone: 1 or 0. It must be behind
+ * a cut, or must not. */
+static int take_oldest(struct slice *slice, uint32_t author, bool is_contested)
 {
     struct gossip_node *node = slice->node;
     struct floor_marks *marks = &slice->raise.commit.marks;
@@ -318,10 +368,12 @@ static int take_oldest(struct slice *slice, uint32_t author)
     struct frame frame;
     int result;
 
-    if (seq > author_have(node->authors.items[author]) ||
-        author_is_contested(node->authors.items[author], seq))
+    if (seq > node->authors.items[author]->stored.have ||
+        author_is_contested(node->authors.items[author], seq) != is_contested ||
+        (is_contested && awaits_copies(node, node->authors.items[author])))
         return 0;
-    result = ask_members(slice, (struct gossip_dot){author, seq});
+    result =
+        is_contested ? GOSSIP_KEPT_NOTHING : ask_members(slice, (struct gossip_dot){author, seq});
     if (result != GOSSIP_KEPT_NOTHING)
         return result < 0 ? result : 0;
     slice->events_max = SLICE_EVENTS;
@@ -330,37 +382,44 @@ static int take_oldest(struct slice *slice, uint32_t author)
         return result < 0 ? result : 0;
     event = &slice->events.records[index].as.event;
     result = context_of_record(&node->contexts, event, &causes);
-    for (size_t i = 0; result >= 0 && i < causes->count; i++) {
+    if (result >= 0)
+        result = frame_read(event->body, event->body_size, &frame) ? 1 : GOSSIP_ERR_DAMAGED;
+    for (size_t i = 0; result > 0 && i < causes->count; i++) {
         uint64_t floor = floor_in(slice, causes->authors[i]);
 
-        if (causes->counters[i] > floor &&
-            !author_is_contested(node->authors.items[causes->authors[i]], floor + 1)) {
-            slice->events.record_count = index;
-            slice->events.record_bytes = (size_t)slice->pruned->bytes;
-            return 0;
-        }
+        result = causes->counters[i] <= floor ||
+                 author_is_contested(node->authors.items[causes->authors[i]], floor + 1);
     }
-    if (result >= 0)
-        result = frame_read(event->body, event->body_size, &frame) ? add_event(slice, event, &frame)
-                                                                   : GOSSIP_ERR_DAMAGED;
-    if (result >= 0 && event->delivery <= marks->measured)
+    if (result > 0)
+        result = is_spare(slice, event->delivery, &frame);
+    if (result <= 0) {
+        slice->events.record_count = index;
+        slice->events.record_bytes = (size_t)slice->pruned->bytes;
+        return result;
+    }
+    result = add_event(slice, event, &frame);
+    if (result >= 0 && event->delivery <= marks->measured && event->delivery > marks->passed)
         marks->bytes -= room_of(event) < marks->bytes ? room_of(event) : marks->bytes;
     return result < 0 ? result : 1;
 }
 
 /* After a partition, two full nodes each hold the other's events behind their own, which only they
- * have. Neither could make room for the other by pruning in the order of delivery. */
-static int pass_behind(struct slice *slice)
+ * have. Neither could make room for the other by pruning in the order of delivery. Returns kept if
+ * nothing goes. */
+static int pass_behind(struct slice *slice, int kept, bool is_contested)
 {
     int result = 0;
 
     slice->events.record_count = slice->events.record_bytes = 0;
+    slice->stored = 0;
+    for (uint32_t i = 0; i < slice->node->authors.count; i++)
+        slice->stored += slice->node->authors.items[i]->stored.have - floor_in(slice, i);
     for (uint32_t i = 0; i < slice->node->authors.count && result >= 0; i++) {
         for (result = 1; result > 0 && !raise_is_full(&slice->raise);)
-            result = take_oldest(slice, i);
+            result = take_oldest(slice, i, is_contested);
     }
     if (result < 0 || slice->pruned->events == 0)
-        return result < 0 ? result : GOSSIP_KEPT_ONLY_COPY;
+        return result < 0 ? result : kept;
     slice->raise.commit.marks.skips++;
     return GOSSIP_KEPT_FOR_NOW;
 }
@@ -379,15 +438,17 @@ static int run(struct slice *slice)
     int kept = GOSSIP_KEPT_FOR_NOW;
     int error;
 
+    if ((slice->flags & PRUNE_CONTESTED) != 0 && slice->node->stats.contested > 0)
+        kept = pass_behind(slice, kept, true);
     /* Most calls end at the first event, so they read few. */
-    for (size_t count = 1;
+    for (size_t count = slice->pruned->events > 0 ? SLICE_EVENTS : 1;
          count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
          slice->events.record_bytes < SLICE_BYTES && !raise_is_full(&slice->raise);
          count *= 2)
         kept = pass_some(slice, count);
     if (kept == GOSSIP_KEPT_ONLY_COPY && slice->pruned->events == 0 &&
-        (slice->flags & PRUNE_FORCED) != 0)
-        kept = pass_behind(slice);
+        (slice->flags & (PRUNE_FORCED | PRUNE_JAMMED)) != 0)
+        kept = pass_behind(slice, kept, false);
     if (kept < 0)
         return kept;
     if (slice->pruned->events == 0) {

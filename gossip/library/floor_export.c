@@ -199,7 +199,7 @@ int floor_export_work(struct gossip *gossip, const struct take *take)
     if (result == 0 && last_gone > 0)
         result = is_retained(gossip, take, last_gone);
     if (result > 0)
-        result = room_has_export(gossip);
+        result = room_has_export(gossip, take->is_forced);
     if (result <= 0)
         return result;
     result = begin(gossip);

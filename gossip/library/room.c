@@ -76,6 +76,20 @@ int room_start(struct gossip *gossip)
     return GOSSIP_OK;
 }
 
+/* The node may have got the events of a floor in another way, so an old fall does not count. */
+static bool lacks_floor(const struct gossip *gossip)
+{
+    const struct room *room = &gossip->room;
+
+    return room->floor_falls > 0 &&
+           (room->is_limited ? room->wanted_ms : room->small_ms) > gossip->node->now_ms;
+}
+
+static bool lacks_room(const struct gossip *gossip)
+{
+    return gossip->read_only || gossip->room.is_full || lacks_floor(gossip);
+}
+
 void room_brief(struct gossip *gossip)
 {
     struct room *room = &gossip->room;
@@ -84,12 +98,16 @@ void room_brief(struct gossip *gossip)
     if (room->small_ms > gossip->node->now_ms)
         step = 2 * SMALL_BATCH_BYTES;
     room->is_exhausted = room->is_exhausted && gossip->read_only;
+    room->is_jammed = room->is_jammed && lacks_room(gossip);
+    if (room->is_jammed)
+        room->jammed_ms = gossip->node->now_ms + 10 * MINUTE_MS;
     gossip_node_set_space(
         gossip->node,
         (struct space){.is_read_only = gossip->read_only,
                        .has_reserve = room->is_held && !room->is_exhausted && !gossip->is_uncounted,
                        .is_at_limit = room->is_full,
-                       .lacks_floor = room->floor_falls > 0,
+                       .lacks_floor = lacks_floor(gossip),
+                       .is_jammed = room->is_jammed,
                        .batch_bytes = step / 2 < GOSSIP_BATCH_BYTES ? (size_t)step / 2 : 0,
                        .floor_ms = room->floor_ms});
 }
@@ -180,13 +198,15 @@ void room_note_freed(struct gossip *gossip)
     gossip->retry_ms = 0;
 }
 
-int room_has_export(struct gossip *gossip)
+int room_has_export(struct gossip *gossip, bool is_forced)
 {
+    const struct gossip_retention *retention = gossip->options.retention;
     struct gossip_usage usage;
     int error;
 
     if (gossip->options.store_max == 0)
-        return 1;
+        return !is_forced || retention == NULL || retention->keep_ms > 0 ||
+               gossip->room.jammed_ms <= gossip->node->now_ms;
     measure_others(gossip);
     error = table_of(gossip)->ops->measure(table_of(gossip), &usage);
     if (error < 0)
@@ -235,18 +255,38 @@ static int prune_without_room(struct gossip *gossip, const struct gossip_retenti
     return drop_deleted(gossip, pruned);
 }
 
+static void note_kept(struct gossip *gossip, enum gossip_kept kept)
+{
+    if (kept == GOSSIP_KEPT_BUSY || kept == GOSSIP_KEPT_FOR_NOW)
+        return;
+    gossip->room.is_jammed = kept == GOSSIP_KEPT_MEMBER || kept == GOSSIP_KEPT_ONLY_COPY;
+    room_brief(gossip);
+    if (gossip->room.is_jammed && gossip->node->receipts.due_ms == 0)
+        gossip_members_ask(gossip);
+}
+
 int room_prune(struct gossip *gossip, const struct gossip_retention *retention, unsigned flags,
                struct gossip_pruned *pruned)
 {
     uint64_t wall_ms = gossip->options.time->ops->wall_ms(gossip->options.time);
     struct room *room = &gossip->room;
-    int error = prune_slice(gossip->node, retention, flags, wall_ms, pruned);
-    bool is_held_up = error >= 0 && pruned->events == 0 && (gossip->read_only || room->is_full) &&
-                      !room_is_awaited(gossip) && pruned->kept != GOSSIP_KEPT_BUSY &&
-                      pruned->kept != GOSSIP_KEPT_FOR_NOW && pruned->kept != GOSSIP_KEPT_NOTHING;
+    bool is_held_up;
+    int error;
 
+    if (room->is_jammed && !is_at_limit(gossip) && !room->is_limited)
+        flags |= PRUNE_JAMMED;
+    if ((flags & PRUNE_FORCED) != 0 && lacks_room(gossip))
+        flags |= PRUNE_CONTESTED;
+    room->is_forcing = (flags & (PRUNE_FORCED | PRUNE_JAMMED)) != 0;
+    error = prune_slice(gossip->node, retention, flags, wall_ms, pruned);
+    is_held_up = error >= 0 && pruned->events == 0 && (gossip->read_only || room->is_full) &&
+                 !room_is_awaited(gossip) && pruned->kept != GOSSIP_KEPT_BUSY &&
+                 pruned->kept != GOSSIP_KEPT_FOR_NOW && pruned->kept != GOSSIP_KEPT_NOTHING;
+    if (room->is_held && error >= 0 && ((flags & PRUNE_FORCED) != 0) == is_at_limit(gossip))
+        note_kept(gossip, pruned->kept);
     if (room->is_held && (error == GOSSIP_ERR_FULL || is_held_up))
         error = prune_without_room(gossip, retention, flags, wall_ms, error, pruned);
+    room->is_forcing = false;
     if (error >= 0 && (pruned->events > 0 || pruned->kept == GOSSIP_KEPT_FOR_NOW))
         room_note_freed(gossip);
     return error;
@@ -275,13 +315,11 @@ static int force_slice(struct gossip *gossip)
     uint64_t kept = node->floor.marks.kept;
     int error = GOSSIP_OK;
 
-    room->is_forcing = true;
     if (!retention_must_wait(gossip, is_impatient))
         error =
             room_prune(gossip, &all, PRUNE_FORCED | (is_impatient ? PRUNE_IMPATIENT : 0), &pruned);
     else if (room_is_awaited(gossip) && retention_must_wait(gossip, true))
         room->wait_ms = 0; /* A repeated request gets its answer first. */
-    room->is_forcing = false;
     room->kept = pruned.kept;
     if (error == GOSSIP_ERR_FULL) {
         if (!room->is_blocked)
@@ -450,7 +488,11 @@ int room_work(struct gossip *gossip)
         if (error >= 0)
             error = weigh(gossip, &usage);
     } else {
+        bool was_full = room->is_full;
+
         room->is_full = usage.usable != 0 && usage.usable == usage.used;
+        if (was_full && !room->is_full)
+            room_note_freed(gossip);
     }
     watch_pause(gossip, &usage);
     room_brief(gossip);

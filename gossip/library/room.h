@@ -19,7 +19,7 @@ struct room {
     bool is_urgent;    /* The batch has a removal of a member. */
     bool is_due;       /* room_work() has something to look at. */
     bool is_shrinking;
-    bool is_forcing;   /* The limit prunes right now. */
+    bool is_forcing;   /* The limit prunes right now, or a jammed node does. */
     uint64_t retry_ms; /* Shrinking has found no room: do not try before then. */
     uint64_t commits;  /* At the last look. */
 
@@ -31,6 +31,8 @@ struct room {
     uint64_t floor_ms;    /* The next one waits until then, */
     uint64_t floor_used;  /* or until the store uses less than it did in that pause. */
     uint64_t small_ms;    /* The disk was full: batches are small until then. */
+    bool is_jammed;       /* As in struct space. */
+    uint64_t jammed_ms;   /* Until then, floors may follow from that. */
 
     bool is_near;
     bool is_full;      /* No publication but a delete has room. */
@@ -76,8 +78,9 @@ uint64_t room_deadline_ms(const struct gossip *gossip);
 int room_prune(struct gossip *gossip, const struct gossip_retention *retention, unsigned flags,
                struct gossip_pruned *pruned);
 
-/* Whether an export of all events leaves enough of store_max: 1 or 0. */
-int room_has_export(struct gossip *gossip);
+/* Whether an export of all events leaves enough of store_max: 1 or 0. A node that keeps events by
+ * number or size has no room for one either if a jam has forced the floor. */
+int room_has_export(struct gossip *gossip, bool is_forced);
 
 /* Does a slice of work, right after a batch. DAMAGED, IO, NOMEM. */
 bool room_has_work(const struct gossip *gossip);

@@ -544,12 +544,14 @@ static int stop_as_clone(struct gossip *gossip, const struct gossip_effects *eff
     return GOSSIP_ERR_CLONED;
 }
 
-/* A node that is full to its limit knows when that ends. Else only a try tells. */
+/* A node that is full to its limit knows when that ends, and so does a jammed one, which would
+ * forget at each try what its members have. Else only a try tells. */
 static uint64_t later(const struct gossip *gossip)
 {
-    return least(gossip->retry_after_ms * 2, gossip->room.is_limited && gossip->room.is_full
-                                                 ? RETRY_MAX_MS
-                                                 : RETRY_DISK_MAX_MS);
+    const struct room *room = &gossip->room;
+    bool knows = room->is_full && (room->is_limited || room->is_jammed);
+
+    return least(gossip->retry_after_ms * 2, knows ? RETRY_MAX_MS : RETRY_DISK_MAX_MS);
 }
 
 int service_fall_read_only(struct gossip *gossip, bool is_floor)

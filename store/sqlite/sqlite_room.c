@@ -11,9 +11,9 @@ enum {
     KIB = 1024,
     MIB = 1024 * KIB,
     PAGE = SCHEMA_PAGE_SIZE,
-    FRAME = PAGE + 24,        /* A page in the log. */
-    SMALL_FILES = 5 * PAGE,   /* The side file, the marker, the lock, and their replacements. */
-    LENT_LEAST = MIB,         /* A shorter log has no room to spare. */
+    FRAME = PAGE + 24,      /* A page in the log. */
+    SMALL_FILES = 5 * PAGE, /* The side file, the marker, the lock, and their replacements. */
+    HEADROOM_MAX = 2 * MIB,
     SHRUNK_PAGES = 64,        /* In one commit. */
     REWRITTEN_MAX = 16 * MIB, /* An older store with so little in it is rewritten while in use. */
 };
@@ -50,6 +50,12 @@ static uint64_t log_share(uint64_t limit)
 static uint64_t spare_of(const struct sizes *sizes)
 {
     return clamp(sizes->pages / 8, 256 * KIB, 4 * MIB);
+}
+
+/* What the reserve holds for the events of peers, in case the log is short when the disk fills. */
+static uint64_t headroom_of(const struct sizes *sizes)
+{
+    return clamp(spare_of(sizes), 0, HEADROOM_MAX);
 }
 
 static int count_pages(struct sqlite_room *room, size_t which, uint64_t *ret_bytes)
@@ -130,6 +136,7 @@ static int allocate(struct sqlite_room *room, uint64_t bytes)
 /* Ends sqlite_room_lend() if the disk has the headroom again, and half as much for writes. */
 static void take_back(struct sqlite_room *room)
 {
+    uint64_t before = room->reserve;
     struct sizes sizes;
     uint64_t bytes;
 
@@ -137,7 +144,9 @@ static void take_back(struct sqlite_room *room)
         return; /* The next measure() tells. */
     bytes = less(less(sizes.pages, sizes.file) + spare_of(&sizes) + room->headroom / 2 * 3,
                  sizes.log + sizes.free);
-    room->is_lent = bytes > room->reserve && allocate(room, bytes) < 0;
+    room->is_lent =
+        (bytes > room->reserve && allocate(room, bytes) < 0) ||
+        allocate(room, clamp(less(bytes, room->headroom / 2), before, room->reserve)) < 0;
 }
 
 /* ---- The limit. ---- */
@@ -223,10 +232,8 @@ int sqlite_room_lend(struct sqlite_room *room)
 
     if (error < 0)
         return error;
-    if (room->headroom == 0 && sizes.log < LENT_LEAST)
-        return GOSSIP_ERR_FULL;
     if (room->headroom == 0)
-        room->headroom = clamp(sizes.log / 2, 0, 2 * MIB);
+        room->headroom = clamp(sizes.log / 2, headroom_of(&sizes), HEADROOM_MAX);
     room->is_lent = true;
     error = sqlite_database_empty_log(room->database);
     if (error < 0)
@@ -320,6 +327,8 @@ int sqlite_room_admit(struct sqlite_room *room)
             return error;
         debt += less(spare + (keeps_headroom ? less(room->headroom, sizes.log) : 0), sizes.free);
         spare = 0;
+    } else if (room->limit == 0 && need == GOSSIP_NEED_WRITE) {
+        debt += headroom_of(&sizes);
     }
     if (room->reserve >= debt + spare)
         return GOSSIP_OK;
@@ -404,8 +413,9 @@ int sqlite_room_shrink(struct sqlite_room *room)
         return cut_files(room);
     snprintf(text, sizeof(text), "PRAGMA incremental_vacuum(%d)", SHRUNK_PAGES);
     error = run(room, text);
+    /* A log that has given its room away takes only a few pages. */
     if (error == GOSSIP_ERR_FULL && (error = sqlite_room_release(room)) >= 0)
-        error = run(room, text);
+        error = run(room, "PRAGMA incremental_vacuum(8)");
     if (error >= 0)
         error = sqlite_room_end(room, true);
     sqlite_room_regain(room);

@@ -483,15 +483,15 @@ static void other_files_count_against_the_limit(struct story *story)
 
     others = MIB;
     usage.used = (USABLE - STEP) / 2;
-    assert_int_equal(room_has_export(gossip), 1);
+    assert_int_equal(room_has_export(gossip, false), 1);
     assert_int_equal(store_limit, LIMIT - MIB);
     usage.free = 1;
-    assert_int_equal(room_has_export(gossip), 0);
+    assert_int_equal(room_has_export(gossip, false), 0);
     usage.free = 0;
     others = LIMIT / 2 - usage.used;
-    assert_int_equal(room_has_export(gossip), 1);
+    assert_int_equal(room_has_export(gossip, false), 1);
     others++;
-    assert_int_equal(room_has_export(gossip), 0);
+    assert_int_equal(room_has_export(gossip, false), 0);
     others = 2 * (uint64_t)LIMIT;
     pass(story->world, gossip, STORY_SECOND_MS);
     assert_int_equal(room_work(gossip), GOSSIP_OK);

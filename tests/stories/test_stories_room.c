@@ -11,8 +11,11 @@
 #include <cmocka.h>
 #include <stdio.h>
 
+#include "cmd/sim/world/world_state.h"
+#include "gossip/format/salvaged.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
+#include "gossip/values/segment.h"
 
 enum { MIB = 1 << 20, ABSENT = STORY_HOUR_MS, LARGE = 20000 };
 
@@ -109,31 +112,108 @@ static void floor_needs_room_for_changes(struct story *story)
 }
 ROOM_STORY(floor_needs_room_for_changes)
 
-static void full_disks_exchange(struct story *story)
+static void write_until_full(struct world *world, unsigned node)
 {
-    struct world *world = begin(story, 2, 0);
+    for (unsigned tries = 0; tries < 3; tries++) {
+        while (try_write(world, node, NULL, 0) == GOSSIP_OK)
+            continue;
+        world_run(world, 10 * STORY_SECOND_MS);
+    }
+}
+
+/* Each node fills its disk alone, and tries again after a restart. The first so many prune. */
+static struct world *begin_full(struct story *story, unsigned nodes, unsigned pruning)
+{
+    const struct gossip_retention keep = {.size = sizeof(keep), .keep_events = 20};
+    struct world *world = begin(story, nodes, 0);
 
     story_part_all(world);
-    for (unsigned i = 0; i < 2; i++) {
-        world_keep(
-            world, i,
-            &(struct gossip_retention){.size = sizeof(struct gossip_retention), .keep_events = 5},
-            STORY_SECOND_MS);
-        world_fill_disk(world, i, 5 * MIB);
-        for (unsigned tries = 0; tries < 5; tries++) {
-            while (try_write(world, i, NULL, 0) == GOSSIP_OK)
-                continue;
-            world_run(world, 10 * STORY_SECOND_MS);
-        }
+    for (unsigned i = 0; i < nodes; i++) {
+        world_keep(world, i, i < pruning ? &keep : NULL, STORY_SECOND_MS);
+        world_fill_disk(world, i, 2 * MIB);
+        write_until_full(world, i);
+        world_stop(world, i);
+        world_start(world, i);
+        write_until_full(world, i);
     }
-    world_heal(world);
+    return world;
+}
+
+static void end_jam(struct story *story)
+{
+    assert_true(world_run_until(story->world, world_agrees, 10 * STORY_MINUTE_MS));
+    world_heal(story->world);
     end_in_step(story);
+}
+
+static void full_disks_exchange(struct story *story)
+{
+    for (unsigned nodes = 2; nodes <= 4; nodes += 2) {
+        world_heal(begin_full(story, nodes, nodes));
+        end_jam(story);
+    }
 }
 ROOM_STORY(full_disks_exchange)
 
+static void full_disks_in_a_line(struct story *story)
+{
+    struct world *world = begin_full(story, 4, 4);
+
+    for (unsigned i = 1; i < 4; i++)
+        story_link(world, i - 1, i);
+    end_jam(story);
+}
+ROOM_STORY(full_disks_in_a_line)
+
+/* n3 keeps all events, or is switched off. It waits for nobody, so it misses none. */
+static void full_disks_wait_for_others(struct story *story)
+{
+    for (unsigned is_off = 0; is_off < 2; is_off++) {
+        struct world *world = begin_full(story, 3, 2 + is_off);
+
+        if (is_off)
+            world_stop(world, 2);
+        world_heal(world);
+        world_run(world, 2 * STORY_MINUTE_MS);
+        for (unsigned i = 0; i < 3; i++)
+            world_fill_disk(world, i, UINT64_MAX);
+        if (is_off)
+            world_start(world, 2);
+        story_meet(world);
+        assert_int_equal(world_gossip(world, 2)->node->floor.marks.taken, 0);
+        end_in_step(story);
+    }
+}
+ROOM_STORY(full_disks_wait_for_others)
+
+/* Each node holds a branch of n1, and the copies of both. The values fit only without the branch.
+ */
+static void contested_events_make_room(struct story *story)
+{
+    struct world *world = begin(story, 2, 4 * MIB);
+
+    story_tells(world, 0, "before the fork");
+    story_meet(world);
+    story_back_up(world, 0);
+    write_events(world, 30 * LARGE);
+    story_meet(world);
+    story_set_back(world, 0);
+    write_events(world, 30 * LARGE);
+    story_settle(world);
+    assert_true(story_stats(world, 1).contested > 0);
+    write_values(world, 27);
+    for (unsigned i = 0; i < 2; i++) {
+        world_stop(world, i);
+        world_start(world, i);
+        assert_int_equal(gossip_verify(world_gossip(world, i), NULL, NULL, NULL), GOSSIP_OK);
+    }
+    end_in_step(story);
+}
+ROOM_STORY(contested_events_make_room)
+
 static void hot_key_fills_no_lone_node(struct story *story)
 {
-    enum { RENEWED, MEMBER_PRESENT, NO_TTL, NOT_REPLACED, CASES };
+    enum { RENEWED, MEMBER_PRESENT, NO_TTL, OTHER_EVENT, CASES };
 
     for (unsigned why = 0; why < CASES; why++) {
         struct world *world = begin(story, 2, 4 * MIB);
@@ -141,8 +221,9 @@ static void hot_key_fills_no_lone_node(struct story *story)
 
         world_stop(world, 1);
         world_run(world, why == MEMBER_PRESENT ? STORY_MINUTE_MS : 2 * ABSENT);
-        if (why == NOT_REPLACED)
-            assert_int_equal(try_write(world, 0, "cold", ABSENT), GOSSIP_OK);
+        assert_int_equal(try_write(world, 0, "cold", why == OTHER_EVENT ? 0 : ABSENT), GOSSIP_OK);
+        assert_int_equal(try_write(world, 0, "brief", STORY_SECOND_MS), GOSSIP_OK);
+        world_run(world, STORY_MINUTE_MS);
         for (unsigned i = 0; i < 3 * MIB / LARGE && error == GOSSIP_OK; i++)
             error = try_write(world, 0, "hot", why == NO_TTL ? 0 : ABSENT);
         assert_int_equal(error, why == RENEWED ? GOSSIP_OK : GOSSIP_ERR_FULL);
@@ -205,6 +286,74 @@ static void pruning_gets_past_small_values(struct story *story)
 }
 ROOM_STORY(pruning_gets_past_small_values)
 
+struct salvage {
+    struct virtual_disk *disk;
+    enum { WHOLE, NO_MARKS, NO_TOMBSTONES, DAMAGES } damage;
+    gossip_record_visit *visit;
+    void *context;
+    uint64_t tombstones; /* That were left out. */
+};
+
+static int pass_record(void *context, const struct gossip_record *record)
+{
+    struct salvage *salvage = context;
+    enum salvaged_kind kind;
+    struct gossip_entry entry;
+
+    if (record->kind == GOSSIP_RECORD_META && salvaged_read(&record->as.meta, &kind, &entry)) {
+        if (salvage->damage == NO_MARKS && entry.space == SPACE_MARKS)
+            return 0;
+        if (salvage->damage == NO_TOMBSTONES && entry.space / 2 == SPACE_KEPT / 2 &&
+            entry.value_size == 1) {
+            salvage->tombstones++;
+            return 0;
+        }
+    }
+    return salvage->visit(salvage->context, record);
+}
+
+static int show_salvage(void *context, gossip_record_visit *visit, void *visit_context)
+{
+    struct salvage *salvage = context;
+
+    *salvage = (struct salvage){salvage->disk, salvage->damage, visit, visit_context, 0};
+    return virtual_disk_salvage(salvage->disk, WORLD_STORE_NAME, pass_record, salvage,
+                                &(struct gossip_salvaged){0});
+}
+
+/* A recovery finds the values of the new floor, and no others. */
+static void recover_copies(struct world_node *node)
+{
+    struct virtual_disk_image *image = virtual_disk_copy(node->disk, false);
+
+    for (struct salvage salvage = {0}; salvage.damage < DAMAGES; salvage.damage++) {
+        struct gossip_options options = {.size = sizeof(options),
+                                         .time = &node->time,
+                                         .identity = node->identity,
+                                         .crypto = node->world->crypto};
+        struct gossip_floor_recovery floor = {.size = sizeof(floor)};
+        struct virtual_disk *disk = virtual_disk_create(1);
+        struct gossip *gossip;
+
+        salvage.disk = virtual_disk_create(1);
+        assert_true(virtual_disk_restore(salvage.disk, image));
+        assert_int_equal(virtual_disk_open_store(disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, NULL,
+                                                 0, &options.store),
+                         GOSSIP_OK);
+        assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
+        assert_int_equal(gossip_recover_floor(gossip, show_salvage, &salvage, NULL, NULL,
+                                              &(struct gossip_recovered){0}, &floor),
+                         GOSSIP_OK);
+        assert_int_equal(gossip->node->floor.marks.sum, node->gossip->node->floor.marks.sum);
+        assert_int_equal(floor.lost, salvage.tombstones);
+        gossip_destroy(gossip);
+        options.store->ops->close(options.store);
+        virtual_disk_destroy(salvage.disk);
+        virtual_disk_destroy(disk);
+    }
+    virtual_disk_image_destroy(image);
+}
+
 /* The power fails again and again while a patch is applied. */
 static void patch_survives_crashes(struct story *story)
 {
@@ -225,6 +374,7 @@ static void patch_survives_crashes(struct story *story)
     for (; is_patched(world); crashes++) {
         assert_int_equal(gossip_verify(world_gossip(world, 2), NULL, NULL, NULL), GOSSIP_OK);
         assert_true(world_values_agree(world));
+        recover_copies(&world->nodes[2]);
         world_crash_at(world, 2, 1 + 7 * crashes, (enum virtual_damage)(crashes % VIRTUAL_DAMAGES));
         assert_true(world_run_until(world, has_swept, STORY_MINUTE_MS));
         world_kill(world, 2, VIRTUAL_DAMAGE_LOST);
@@ -240,11 +390,10 @@ ROOM_STORY(patch_survives_crashes)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(restored_writer_rejoins),
-        STORY_TEST(floor_needs_room_for_changes),
-        STORY_TEST(full_disks_exchange),
-        STORY_TEST(hot_key_fills_no_lone_node),
-        STORY_TEST(pruning_gets_past_small_values),
+        STORY_TEST(restored_writer_rejoins),    STORY_TEST(floor_needs_room_for_changes),
+        STORY_TEST(full_disks_exchange),        STORY_TEST(full_disks_in_a_line),
+        STORY_TEST(full_disks_wait_for_others), STORY_TEST(contested_events_make_room),
+        STORY_TEST(hot_key_fills_no_lone_node), STORY_TEST(pruning_gets_past_small_values),
         STORY_TEST(patch_survives_crashes),
     };
 

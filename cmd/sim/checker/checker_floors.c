@@ -186,12 +186,14 @@ static void check_pruned(struct checker *checker, unsigned number)
             continue;
         checker->stats.checks += 4;
         checker->stats.pruned++;
-        if (checker_is_cut(node, event->author, event->seq))
+        if (checker_is_cut(node, event->author, event->seq) &&
+            (!checker->is_forced || checker_awaits_copy(checker, number, node->deliveries[i])))
             report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
         checker->stats.pruned_by_limit += checker->is_forced;
         if (!checker->is_forced)
             check_retention(checker, number, i, &newer);
-        checker_check_holders(checker, number, node->deliveries[i]);
+        if (!checker_is_cut(node, event->author, event->seq))
+            checker_check_holders(checker, number, node->deliveries[i]);
         event->is_pruned = true;
     }
 }
