@@ -103,6 +103,15 @@ static void check_fields(const char *line, const struct message_row *row)
     }
 }
 
+static void check_advice(const char *line, const struct message_row *row)
+{
+    static const char mark[] = " **Do:** ";
+    const char *advice = strstr(line, mark);
+
+    if (!advice || advice == line || advice + strlen(mark) >= line + strcspn(line, "\n"))
+        fail_msg("%s: say what it means, and after%swhat to do", row->name, mark);
+}
+
 /* Each message has a section, with what the code has of it. */
 static void test_messages_are_in_the_page(void **state)
 {
@@ -132,7 +141,7 @@ static void test_messages_are_in_the_page(void **state)
         if (strncmp(line, heading, strlen(heading)) != 0)
             fail_msg("%s: its section must begin with %s", row->name, heading);
         check_fields(line + strlen(heading), row);
-        assert_null(strchr("#\n", *next_line(next_line(line)))); /* What it means. */
+        check_advice(next_line(next_line(line)), row);
     }
 }
 

@@ -6,6 +6,7 @@ usage: cli_rights.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tes
 
 import json
 import os
+import re
 import sys
 import unittest
 
@@ -92,7 +93,9 @@ class RightsTest(MembersFixture):
         for words in ["shop", "put", "pay", "off"], ["shop", "delete", "pay"], ["screen", "publish", "x"]:
             self.assertEqual(self.call(*words).code, PERMISSION)
         self.assertEqual(self.request("shop", "PUT", "/v1/value?key=pay", b"off")[0], 403)
-        self.assertRegex(self.do("a", "members"), r"shop +\w+ +(alive|behind|unheard|indirect) +shops/number 7/ +none")
+        self.assertEqual(self.member("a", "shop")["state"], "active")
+        wait_until(lambda: re.search(r"shop +\w+ +alive +shops/number 7/ +none", self.do("a", "members")),
+                   "the shop is shown as alive, with its limit")
         self.check(self.call("a", "take-floor", "shop"), NO, err="--force")
         self.check(self.call("a", "take-floor", "shop", "--force"), NO, err="ignores no floor")
         self.do("screen", "leave")
