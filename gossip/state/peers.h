@@ -227,6 +227,7 @@ struct peer {
     uint64_t silent_ms;
     /* When another peer last told us that it hears this one; 0: not since it fell silent. */
     uint64_t vouched_ms;
+    const struct peer *guesser;   /* That peer, if only old versions have told us so; or NULL. */
     uint32_t askers[ASKERS_KEPT]; /* These peers are told when it answers us. */
     uint8_t asker_count;
     uint8_t unanswered; /* As missed, but only an answer or a new boot ends it. */

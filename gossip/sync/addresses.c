@@ -160,7 +160,7 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (peer != NO_PEER)
-        suspicion_refute(node, node->peers.items[peer]);
+        suspicion_refute(node, node->peers.items[peer], teller);
     *ret_error = addresses_try(node, peer, &address);
     if (*ret_error == GOSSIP_ERR_LIMIT)
         return no_room(GOSSIP_OK, ret_error);
@@ -182,7 +182,6 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
     struct wire_addresses addresses;
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
 
-    (void)teller;
     if (!wire_decode_addresses(&node->arena, message.data, message.size, &addresses))
         return GOSSIP_DATAGRAM_MALFORMED;
     for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
@@ -194,6 +193,8 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
         address_read(entry + GOSSIP_ID_SIZE, &address);
         if (address.port == 0)
             return GOSSIP_DATAGRAM_MALFORMED;
+        if (peer != NO_PEER && suspicion_guesser(node, node->peers.items[peer]) == teller)
+            suspicion_renew(node, node->peers.items[peer]);
         /* This address helps only if we know no other one of the peer. Known addresses keep their
          * pace. */
         if (peer == NO_PEER || node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
@@ -280,7 +281,10 @@ int addresses_ask(struct gossip_node *node)
     uint8_t ids[32 * GOSSIP_ID_SIZE];
     struct wire_addresses addresses = {.ask = {ids, 0}};
     uint32_t asked = NO_PEER;
+    uint32_t guesser = NO_PEER;
     uint64_t alive = 0;
+    size_t size;
+    int error;
 
     for (uint32_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
@@ -294,10 +298,15 @@ int addresses_ask(struct gossip_node *node)
                    !can_wait(node, peer)) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
             addresses.ask.size += GOSSIP_ID_SIZE;
+            if (guesser == NO_PEER)
+                guesser = suspicion_guesser(node, peer);
         }
     }
     if (asked == NO_PEER || addresses.ask.size == 0)
         return GOSSIP_OK;
-    return node_send(node, asked, MESSAGE_ADDRESSES, message,
-                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+    size = wire_encode_addresses(&addresses, message, sizeof(message) - 1);
+    error = node_send(node, asked, MESSAGE_ADDRESSES, message, size);
+    return error < 0 || guesser == NO_PEER || guesser == asked
+               ? error
+               : node_send(node, guesser, MESSAGE_ADDRESSES, message, size);
 }

@@ -98,10 +98,23 @@ void suspicion_confirm(struct gossip_node *node, struct peer *peer)
     plan_verdict(node, peer, node->now_ms + GATHER_MS);
 }
 
-void suspicion_refute(struct gossip_node *node, struct peer *peer)
+void suspicion_refute(struct gossip_node *node, struct peer *peer, const struct peer *teller)
 {
-    if (peer->state == GOSSIP_PEER_SILENT)
-        peer->vouched_ms = node->now_ms;
+    if (peer->state != GOSSIP_PEER_SILENT)
+        return;
+    /* Versions that cannot search for records vouch first, and ask the peer afterwards. */
+    if (peer->vouched_ms == 0 || peer->guesser != NULL)
+        peer->guesser = teller->searches ? NULL : teller;
+    peer->vouched_ms = node->now_ms;
+}
+
+uint32_t suspicion_guesser(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_SILENT && peer->vouched_ms != 0 && peer->guesser != NULL &&
+                   peer->guesser->state == GOSSIP_PEER_ALIVE &&
+                   node->now_ms - peer->silent_ms < node_periods(node, FIRST_WORD_PERIODS)
+               ? peer->guesser->number
+               : NO_PEER;
 }
 
 bool suspicion_vouch(struct gossip_node *node, struct peer *other, uint32_t asker)

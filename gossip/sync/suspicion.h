@@ -23,7 +23,11 @@ void suspicion_confirm(struct gossip_node *node, struct peer *peer);
 void suspicion_renew(struct gossip_node *node, struct peer *peer);
 
 /* Another node hears a peer that we do not hear, and has told us its address. */
-void suspicion_refute(struct gossip_node *node, struct peer *peer);
+void suspicion_refute(struct gossip_node *node, struct peer *peer, const struct peer *teller);
+
+/* The old node on whose word alone a peer that has just fallen silent counts as heard, or NO_PEER.
+ * Ask it again, and call suspicion_renew() if it no longer hears the peer. */
+uint32_t suspicion_guesser(const struct gossip_node *node, const struct peer *peer);
 
 /* asker wants to know where other is. Returns whether we have just heard other, so that we may say
  * so. If not, begins an exchange with other, and suspicion_note_answer() tells asker. NOMEM. */
