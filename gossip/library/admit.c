@@ -95,9 +95,9 @@ int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
 
     if (error >= 0 && cluster != NULL)
         error = renew_certify_self(gossip, cluster);
-    return error < 0
-               ? error
-               : service_take_record(gossip, grant->certificate.bytes, grant->certificate.size);
+    if (error >= 0)
+        error = service_take_record(gossip, grant->certificate.bytes, grant->certificate.size);
+    return error < 0 ? error : service_push_record(gossip, grant->certificate.id);
 }
 
 bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,

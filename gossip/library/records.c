@@ -53,6 +53,11 @@ int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *clu
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
 }
 
+int service_push_record(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    return settle(gossip, spread_record(gossip->node, NO_PEER, id, true), GOSSIP_DATAGRAM_ACCEPTED);
+}
+
 int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
 {
     int error = revocations_note_own(gossip->node, id);

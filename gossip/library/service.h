@@ -212,7 +212,9 @@ int check_reserve(const struct gossip *gossip);
 int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size);
 int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *cluster);
 
-/* Call this right after the node has taken a revocation that this process has made. NOMEM. */
+/* Call one of these right after the node has taken a record that this process has made: the second
+ * for a revocation. NOMEM. */
+int service_push_record(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
 int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
 
 /* Ends an alarm at this node. The next run saves that. NOMEM. */

@@ -187,6 +187,8 @@ enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_en
                    : GOSSIP_DATAGRAM_REFUSED;
     }
     verdict = members_admit(node, message->certificate, message->issuer, ret_peer, ret_error);
+    if (known == NO_PEER && verdict == GOSSIP_DATAGRAM_ACCEPTED && *ret_error >= 0)
+        *ret_error = spread_record(node, *ret_peer, certificate->id, true);
     /* A member may show the certificate of a key that we have yet to learn from it. */
     return known != NO_PEER && certificate->generation > 0 && *ret_error >= 0
                ? GOSSIP_DATAGRAM_ACCEPTED

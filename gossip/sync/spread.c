@@ -289,8 +289,12 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
     const struct signed_record *record = records_find(&node->records, id);
     int error = GOSSIP_OK;
 
-    /* A certificate comes with its member's hellos and first event. */
-    if (record == NULL || record->type == GOSSIP_SIGNED_CERTIFICATE)
+    if (record == NULL)
+        return GOSSIP_OK;
+    /* While many nodes start, most are apart, and each certificate would cross each link. Exchanges
+     * run at full pace then. */
+    if (record->type == GOSSIP_SIGNED_CERTIFICATE && source != NO_PEER &&
+        (!is_new || node->now_ms < node->pace.alert_ms))
         return GOSSIP_OK;
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         struct peer *peer = node->peers.items[i];
@@ -298,7 +302,8 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
         if (peer->state != GOSSIP_PEER_ALIVE || peer->has_left || i == source ||
             (source != NO_PEER && !peer_leans(peer) && !are_apart(node->peers.items[source], peer)))
             continue;
-        if (is_new && record->type == GOSSIP_SIGNED_EVICTION)
+        if (is_new &&
+            (record->type == GOSSIP_SIGNED_EVICTION || record->type == GOSSIP_SIGNED_CERTIFICATE))
             error = serve_record(node, i, record->id, record->bytes, record->size);
         if (peer->exchange == EXCHANGE_NONE)
             peer_want_exchange(&node->peers, peer);

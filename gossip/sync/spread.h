@@ -76,8 +76,8 @@ void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOS
 int spread_push(struct gossip_node *node);
 
 /* This node has made a record (source is NO_PEER), or has got it from source. Tells the peers that
- * source does not reach: by a push if it is an eviction and is_new, and by an exchange. A record
- * that was pulled is not new, since it may be one of thousands. NOMEM. */
+ * source does not reach: by a push if it is a new eviction or certificate, and by an exchange. A
+ * record that was pulled is not new, since it may be one of thousands. NOMEM. */
 int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
                   bool is_new);
 

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "gossip/format/identity.h"
+#include "gossip/library/admit.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
@@ -89,6 +90,8 @@ static struct traffic sent_so_far(struct world *world)
     struct traffic sum = {0};
 
     for (unsigned i = 0; i < world_nodes(world); i++) {
+        if (world_gossip(world, i) == NULL)
+            continue;
         sum.datagrams += story_stats(world, i).datagrams_sent;
         sum.bytes += story_stats(world, i).bytes_sent;
     }
@@ -274,7 +277,7 @@ static void life_of_a_mesh(struct story *story)
     assert_true(story_in_step(world));
     assert_death_is_known(story, 6, SECONDS(30));
     set_loss(world, 10);
-    world_run(world, MINUTES(5));
+    assert_in_range(measure(world, 5).bytes, 1, 10 * IDLE_BYTES);
     assert_death_is_known(story, 7, SECONDS(60));
     story_end(story);
 }
@@ -356,6 +359,70 @@ static void records_among_many(struct story *story)
     story_end(story);
 }
 
+static void assert_members_soon(struct world *world, size_t count)
+{
+    world_run(world, 250);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        assert_int_equal(gossip_peer_count(world_gossip(world, i)), count - 1);
+}
+
+/* One new member says hello to a single node. Another is admitted, and does not start. */
+static void certificates_are_pushed(struct story *story)
+{
+    enum layout layout = (enum layout)(story->seed % 3);
+    struct world *world = begin(story, 12, layout, (struct world_options){0});
+    struct gossip *host = world_gossip(world, 3);
+    uint8_t secret[GOSSIP_SECRET_SIZE];
+    uint8_t key[GOSSIP_KEY_SIZE];
+    struct grant grant;
+
+    world_run(world, MINUTES(5));
+    world_introduce(world, world_add_stopped(world), layout == LINE ? 11 : 0);
+    lay_out(world, 13, layout);
+    world_start(world, 12);
+    assert_members_soon(world, 13);
+    world_run(world, MINUTES(5));
+    host->node->crypto->key_pair((const uint8_t[GOSSIP_SEED_SIZE]){1}, key, secret);
+    admit_grant(host, world_cluster(world), key, "guest", 0, &(struct write_limit){0}, &grant);
+    assert_int_equal(admit_take(host, world_cluster(world), &grant), GOSSIP_OK);
+    assert_true(gossip_run(host) >= 0);
+    assert_members_soon(world, 14);
+    story_end(story);
+}
+
+static struct peer *peer_at(struct world *world, unsigned node, unsigned other)
+{
+    struct peers *peers = &world_gossip(world, node)->node->peers;
+
+    return peers->items[peers_find_key(peers, gossip_identity_key(world_identity(world, other)))];
+}
+
+static bool has_lost_third(struct world *world)
+{
+    return peer_at(world, 0, 2)->state == GOSSIP_PEER_SILENT;
+}
+
+/* Version 0.3.0 vouches for a peer first, and asks it afterwards. With every second seed the peer
+ * lives, and the word holds. */
+static void word_of_an_old_node(struct story *story)
+{
+    struct world *world = begin(story, 16, MESH, (struct world_options){0});
+    bool lives = story->seed % 2 == 0;
+
+    world_run(world, MINUTES(2));
+    for (unsigned i = 0; i < 16; i++) {
+        if (i != 2 && (i != 1 || !lives))
+            story_unlink(world, i, 2);
+    }
+    assert_true(world_run_until(world, has_lost_third, MINUTES(5)));
+    peer_at(world, 0, 1)->searches = false;
+    suspicion_refute(world_gossip(world, 0)->node, peer_at(world, 0, 2), peer_at(world, 0, 1));
+    world_run(world, SECONDS(10));
+    assert_int_equal(gossip_peer_is_indirect(world_gossip(world, 0), peer_at(world, 0, 2)->number),
+                     lives);
+    story_end(story);
+}
+
 static void quick_after_a_cut(struct story *story)
 {
     unsigned count = story->seed % 2 ? 7 : 12;
@@ -399,6 +466,8 @@ WITH_SEEDS(guest_behind_a_line, 8)
 WITH_SEEDS(idle_star, 2)
 WITH_SEEDS(idle_behind_nats, 4)
 WITH_SEEDS(records_among_many, 2)
+WITH_SEEDS(certificates_are_pushed, 6)
+WITH_SEEDS(word_of_an_old_node, 8)
 WITH_SEEDS(quick_after_a_cut, 20)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
@@ -413,6 +482,8 @@ int main(int count, char **arguments)
         STORY_TEST(idle_star),
         STORY_TEST(idle_behind_nats),
         STORY_TEST(records_among_many),
+        STORY_TEST(certificates_are_pushed),
+        STORY_TEST(word_of_an_old_node),
         STORY_TEST(quick_after_a_cut),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
