@@ -83,9 +83,15 @@ static uint64_t unheard(const struct gossip_node *node)
  * events: if we have delivered any since our last exchange with it, we ask it soon. */
 static void check_missed(struct gossip_node *node, const struct spread_peer *teller)
 {
-    if (teller->id_count == 0 && !teller->hears_only)
-        return; /* The peer hears all nodes. */
-    for (size_t i = 0; i < node->peers.met_count; i++) {
+    bool has_news = teller->hears_only;
+
+    /* After a death, hundreds of peers name the node that we miss too. */
+    for (size_t i = 0; i < teller->id_count && !has_news; i++) {
+        uint32_t number = peers_find_node(&node->peers, teller->ids + i * GOSSIP_ID_SIZE);
+
+        has_news = number != NO_PEER && node->peers.items[number]->state == GOSSIP_PEER_ALIVE;
+    }
+    for (size_t i = 0; i < node->peers.met_count && has_news; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state == GOSSIP_PEER_ALIVE &&
@@ -132,7 +138,7 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
         memcpy(peer->ids, ids->data, ids->size);
         check_missed(node, peer);
         reports_soon_of_all(node);
-        if (peer->told != unheard(node) && has_use(node, peer))
+        if (node->pace.tell_ms == UINT64_MAX && peer->told != unheard(node) && has_use(node, peer))
             node_hearing_changed(node);
     }
     if (spread.prune != NULL) {
