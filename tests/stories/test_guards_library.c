@@ -496,6 +496,15 @@ static void other_files_count_against_the_limit(struct story *story)
     pass(story->world, gossip, STORY_SECOND_MS);
     assert_int_equal(room_work(gossip), GOSSIP_OK);
     assert_int_equal(store_limit, 1); /* 0 would be no limit. */
+
+    /* Without a limit, only a jam does without the export. */
+    gossip->options.store_max = 0;
+    for (unsigned why = 0; why < 5; why++) {
+        gossip->retention.keep_ms = why == 1;
+        gossip->options.retention = why == 2 ? NULL : &gossip->retention;
+        gossip->room.jammed_ms = gossip->node->now_ms + (why != 3);
+        assert_int_equal(room_has_export(gossip, why != 4), why != 0);
+    }
     story_end(story);
 }
 GUARD(other_files_count_against_the_limit, WORLD_SQLITE)

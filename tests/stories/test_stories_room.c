@@ -211,6 +211,35 @@ static void contested_events_make_room(struct story *story)
 }
 ROOM_STORY(contested_events_make_room)
 
+/* n1 has forked and is off. Its branch stays at n2, as long as n1 may come back for it. */
+static void contested_events_wait_for_their_author(struct story *story)
+{
+    struct world *world = begin(story, 3, 4 * MIB);
+    char key[] = "a";
+
+    story_back_up(world, 0);
+    world_stop(world, 2);
+    write_events(world, 80 * LARGE);
+    story_meet(world);
+    story_set_back(world, 0);
+    story_tells(world, 0, "another branch");
+    story_part_all(world);
+    story_link(world, 0, 2);
+    world_start(world, 2);
+    story_await(world, 2, 0, 1);
+    world_stop(world, 0);
+    story_settle(world);
+    assert_true(story_stats(world, 1).contested >= 80);
+    for (; try_write(world, 1, key, 0) == GOSSIP_OK; key[0]++)
+        assert_true(key[0] < 'z');
+    assert_true(world_evict_by(world, 0, 2));
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(try_write(world, 1, key, 0), GOSSIP_OK);
+    story_meet(world);
+    story_end(story);
+}
+ROOM_STORY(contested_events_wait_for_their_author)
+
 static void hot_key_fills_no_lone_node(struct story *story)
 {
     enum { RENEWED, MEMBER_PRESENT, NO_TTL, OTHER_EVENT, CASES };
@@ -390,10 +419,15 @@ ROOM_STORY(patch_survives_crashes)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(restored_writer_rejoins),    STORY_TEST(floor_needs_room_for_changes),
-        STORY_TEST(full_disks_exchange),        STORY_TEST(full_disks_in_a_line),
-        STORY_TEST(full_disks_wait_for_others), STORY_TEST(contested_events_make_room),
-        STORY_TEST(hot_key_fills_no_lone_node), STORY_TEST(pruning_gets_past_small_values),
+        STORY_TEST(restored_writer_rejoins),
+        STORY_TEST(floor_needs_room_for_changes),
+        STORY_TEST(full_disks_exchange),
+        STORY_TEST(full_disks_in_a_line),
+        STORY_TEST(full_disks_wait_for_others),
+        STORY_TEST(contested_events_make_room),
+        STORY_TEST(contested_events_wait_for_their_author),
+        STORY_TEST(hot_key_fills_no_lone_node),
+        STORY_TEST(pruning_gets_past_small_values),
         STORY_TEST(patch_survives_crashes),
     };
 
