@@ -1,6 +1,7 @@
 #include "cmd/args/command.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +17,7 @@
 #include "cmd/verbs/ask.h"
 #include "gossip/library/host.h"
 
-enum { EXPLANATION_SIZE = 1024 };
+enum { EXPLANATION_SIZE = 1024, KEY_ROOM = 16384 };
 
 struct renew_options {
     const char *cluster;
@@ -275,18 +276,48 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
     return output_print(&text);
 }
 
+/* The old key's eviction must not take the room that the new key needs. Returns a file without a
+ * name that holds this room, or -1 with errno. */
+static int hold_room(const struct directory *directory)
+{
+    static const char name[] = DIRECTORY_KEY ".room";
+    int file;
+    int error;
+
+    unlinkat(directory->descriptor, name, 0); /* Left by a kill. */
+    file = directory_create(directory, name);
+    if (file < 0)
+        return -1;
+    error =
+        unlinkat(directory->descriptor, name, 0) < 0 ? errno : posix_fallocate(file, 0, KEY_ROOM);
+    if (error == 0 || error == EOPNOTSUPP)
+        return file;
+    close(file);
+    errno = error;
+    return -1;
+}
+
 static enum exit_code renew_node(const struct command_line *line, const struct directory *directory,
                                  const struct renew_options *options)
 {
     struct gossip_identity *identity = NULL;
     struct files files;
     enum exit_code code = files_open(directory, NULL, &files);
+    int room;
 
     if (code != EXIT_OK)
         return code;
+    room = hold_room(directory);
+    if (room < 0) {
+        code = complain_of_system("cannot write a new key to", directory->path,
+                                  "the old one stays; make room, and repeat the command");
+        files_close(&files);
+        return code;
+    }
     code = options->invitation
                ? get_by_invitation(directory, &files, options->invitation, &identity)
                : get_by_key(directory, &files, options->cluster, &identity);
+    close(room);
     if (code == EXIT_OK)
         code = exit_for(guest_replace_key(
             directory, identity, "the old key is evicted, but the new one cannot be written to"));

@@ -269,6 +269,23 @@ class DiskTest(RetentionFixture):
                     break
             self.assertEqual((result.code, room > 0), (OK, True))
 
+    @with_mounts
+    def test_renewal_with_little_room(self):
+        """The old key is evicted only if the new one has room."""
+        self.mount("a", 2 * MIB)
+        self.up("a")
+        self.do("a", "put", "key", "value")
+        self.do("a", "stop")
+        for room in range(0, MIB, PAGE):
+            with self.only_free("a-volume", room):
+                result = self.call("a", "renew", "node")
+                if result.code == OK:
+                    self.up("a")
+                    break
+            self.assertEqual(result.code, INPUT_OUTPUT, result)
+            self.assertNotIn("evicted", self.do("a", "members"))
+        wait_until(lambda: self.call("a", "put", "k", "v").code == OK, "writes with the new key")
+
     def test_repairs_with_a_failed_write(self):
         if reason := strace_faults.can_inject():
             self.skipTest(reason)
