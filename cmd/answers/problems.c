@@ -26,7 +26,8 @@ static const struct {
     [PROBLEM_ALONE] =
         {"alone",
          "there should be other nodes, and none of them answers; look at `gossip peers`; if "
-         "`gossip members` at another node shows this one as left, `gossip remove` it there"},
+         "`gossip members` at another node shows this one as left, `gossip remove` it there; if a "
+         "restore there has undone `gossip renew cluster`, repeat that"},
     [PROBLEM_HELD] = {"held",
                       "events wait for others that no reachable node has; look at `gossip status`"},
     [PROBLEM_POISONOUS] = {"poisonous",

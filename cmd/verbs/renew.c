@@ -65,8 +65,9 @@ struct cluster_renewal {
     struct text next_path;
     struct gossip_cluster *present;
     struct gossip_cluster *next;
-    char text[GOSSIP_IDENTITY_TEXT_MAX];
-    struct text answer; /* The node's last one. */
+    bool was_begun;                      /* An earlier command has saved next. */
+    char text[GOSSIP_IDENTITY_TEXT_MAX]; /* The key that the node was last asked about. */
+    struct text answer;                  /* The node's last one. */
 };
 
 static enum exit_code find_next(struct cluster_renewal *renewal)
@@ -88,6 +89,7 @@ static enum exit_code find_next(struct cluster_renewal *renewal)
         complain("renew: %s", complaint.text);
         return exit_for(error);
     }
+    renewal->was_begun = error >= 0;
     if (error == GOSSIP_ERR_NOT_FOUND)
         error = gossip_cluster_create_next(renewal->present, gossip_system_time(), &renewal->next);
     if (error == GOSSIP_ERR_LIMIT)
@@ -95,8 +97,6 @@ static enum exit_code find_next(struct cluster_renewal *renewal)
                  GOSSIP_RENEWALS_MAX);
     else if (error < 0)
         complain_of_making_key("renew", error);
-    else
-        gossip_cluster_to_text(renewal->next, renewal->text);
     return exit_for(error);
 }
 
@@ -121,9 +121,10 @@ static enum exit_code save_as(const struct cluster_renewal *renewal, const char 
     return code;
 }
 
-static enum exit_code ask_node(struct cluster_renewal *renewal, const char *directory, bool force,
-                               bool is_check)
+static enum exit_code ask_node(struct cluster_renewal *renewal, const struct gossip_cluster *key,
+                               const char *directory, bool force, bool is_check)
 {
+    gossip_cluster_to_text(key, renewal->text);
     text_clear(&renewal->answer);
     return ask(
         &(struct ask){.method = "POST",
@@ -135,6 +136,24 @@ static enum exit_code ask_node(struct cluster_renewal *renewal, const char *dire
                       .answer = &renewal->answer,
                       .unsure = "the key may be renewed: repeat the command, which completes it"},
         directory);
+}
+
+/* A restore may have taken the present key from the node, which then cannot check the next one. */
+static enum exit_code repeat_last(struct cluster_renewal *renewal, const char *directory,
+                                  bool force)
+{
+    static const char field[] = "\"renewals\":";
+    uint32_t generation = renewal->present->renewal.generation;
+    const char *known;
+    enum exit_code code;
+
+    if (generation == 0 || renewal->was_begun)
+        return EXIT_OK;
+    code = ask_node(renewal, renewal->present, directory, force, true);
+    known = code == EXIT_OK && renewal->answer.data ? strstr(renewal->answer.data, field) : NULL;
+    return known && strtoul(known + strlen(field), NULL, 10) < generation
+               ? ask_node(renewal, renewal->present, directory, force, false)
+               : code;
 }
 
 static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool json)
@@ -173,11 +192,13 @@ static enum exit_code renew_cluster(const struct command_line *line,
     if (code == EXIT_OK)
         code = find_next(&renewal);
     if (code == EXIT_OK)
-        code = ask_node(&renewal, directory->path, options->force, true);
+        code = repeat_last(&renewal, directory->path, options->force);
+    if (code == EXIT_OK)
+        code = ask_node(&renewal, renewal.next, directory->path, options->force, true);
     if (code == EXIT_OK)
         code = save_as(&renewal, renewal.next_path.data);
     if (code == EXIT_OK)
-        code = ask_node(&renewal, directory->path, options->force, false);
+        code = ask_node(&renewal, renewal.next, directory->path, options->force, false);
     if (code == EXIT_OK && rename(renewal.next_path.data, renewal.path) < 0)
         code = complain_of_system("the key is renewed, but its new file cannot replace",
                                   renewal.path, "move the file that ends in .next there");

@@ -13,6 +13,7 @@ enum operator_step {
     STEP_ADMIT,
     STEP_DISMISS,
     STEP_REMOVE_LEFT,
+    STEP_RENEW_AGAIN,
     STEP_JOIN_AGAIN,
     STEP_EVICT_LIAR,
     STEP_TAKE_FLOOR,

@@ -189,16 +189,36 @@ static bool dismiss(struct campaign *campaign, unsigned node)
            gossip_alarms_dismiss(gossip, world_newest_key(world)) > 0;
 }
 
+static bool is_advised(struct world *world, unsigned node, const char *advice)
+{
+    struct text reason = {0};
+    bool is = !world_is_healthy(world, node, &reason) && strstr(reason.data, advice) != NULL;
+
+    text_clear(&reason);
+    return is;
+}
+
+/* A guest has only a secret that a restore has taken from its inviter. */
+static bool renew_again(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    unsigned parent = campaign->layout.parents[node];
+
+    return world_takes_part(world, parent) && world->checker->nodes[parent].was_set_back &&
+           gossip_generation(world_gossip(world, parent)) <
+               world_identity(world, node)->renewal.generation &&
+           is_advised(world, node, "`gossip renew cluster`") &&
+           gossip_renew_cluster(world_gossip(world, parent), world_newest_key(world), true) >= 0 &&
+           world_renew(world, parent);
+}
+
 /* A new key of the cluster locks out a node that has left, so no member tells it that. */
 static bool remove_left(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
-    struct text reason = {0};
     bool is_named = world->renewed != NULL && return_is_known_as_left(world, node) &&
-                    !world_is_healthy(world, node, &reason) &&
-                    strstr(reason.data, "alone: ") != NULL;
+                    is_advised(world, node, "alone: ");
 
-    text_clear(&reason);
     campaign->nodes[node].is_out =
         is_named && world_remove(world, node, world_first_member(world), false);
     return campaign->nodes[node].is_out;
@@ -231,6 +251,7 @@ static const struct {
     [STEP_ADMIT] = {"admit a stranger", admit},
     [STEP_DISMISS] = {"dismiss an alarm", dismiss},
     [STEP_REMOVE_LEFT] = {"remove who has left", remove_left},
+    [STEP_RENEW_AGAIN] = {"renew again", renew_again},
     [STEP_JOIN_AGAIN] = {"join again", join_again},
     [STEP_EVICT_LIAR] = {"evict a limited liar", limits_evict_liar},
     [STEP_TAKE_FLOOR] = {"take a limited floor", limits_take_floor},

@@ -76,6 +76,16 @@ class RenewTest(MembersFixture):
         self.assertFalse(os.path.exists(self.key + ".next"))
         self.add("b")
 
+    def test_undone_by_a_restore(self):
+        self.do("a", "backup", self.path("backup"))
+        self.do("a", "renew", "cluster")
+        self.down("a")
+        os.replace(self.path("backup"), self.path("a/store.db"))
+        self.up("a")
+        self.renewed("a", 0)
+        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 2)
+        self.add("b")
+
     def renew_b(self, *how):
         self.do("b", "wait", "in-step")
         self.down("b")
