@@ -83,7 +83,7 @@ static bool judge_yes(struct campaign *campaign, unsigned number)
     for (size_t i = 0; i < peers->count; i++) {
         const struct peer *peer = peers->items[i];
         unsigned other = world_find_key(world, peer->certificate.key);
-        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 &&
+        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 && !peer->has_left &&
                                  other != UINT_MAX && world_takes_part(world, other)
                              ? find_lacking(campaign, number, other)
                              : HISTORY_NONE;
@@ -105,6 +105,15 @@ static bool is_in_step(const struct gossip_node *node)
             return true;
     }
     return false;
+}
+
+/* A store at its limit takes no write, as a full disk does not. It must still have its values. */
+static bool is_only_full(struct gossip *gossip)
+{
+    struct gossip_room room = {.size = sizeof(room)};
+
+    return gossip_room(gossip, &room) == GOSSIP_OK && room.is_full &&
+           gossip->node->goals.readiness.supply != SUPPLY_LACKING;
 }
 
 void ready_judge(struct campaign *campaign, unsigned number)
@@ -131,7 +140,8 @@ void ready_judge(struct campaign *campaign, unsigned number)
         }
         node->was_ready = true;
     } else if (node->is_complete && is_well && world_takes_part(world, number) &&
-               most(node->reached_ms, node->steady_ms) + ALONE_MS < world->now_ms) {
+               most(node->reached_ms, node->steady_ms) + ALONE_MS < world->now_ms &&
+               !is_only_full(machine->gossip)) {
         checker_report(world->checker, INVARIANT_READY,
                        "n%u was complete, hears nobody, and is not ready\n  %s", number + 1,
                        reason.data);

@@ -87,6 +87,8 @@ void traffic_require_idle(struct campaign *campaign)
     struct virtual_network_stats before;
     struct virtual_network_stats after;
     uint64_t commits_before;
+    uint64_t addresses = world->stats.address_saves;
+    bool is_learning;
     uint64_t nodes = world_members_up(world);
     /* Each node asks up to three peers every 30 s, as many again if it has not slowed down yet, and
      * the peer that it watches every 20 s. Every question has an answer. */
@@ -104,7 +106,10 @@ void traffic_require_idle(struct campaign *campaign)
     virtual_network_stats(world_network(world), &before);
     world_run(world, IDLE_MS);
     virtual_network_stats(world_network(world), &after);
-    if (commits(world) != commits_before)
+    /* Two nodes behind NATs can find each other late, and each saves the other's address. */
+    addresses = world->stats.address_saves - addresses;
+    is_learning = after.lost_at_nats > before.lost_at_nats && campaign->coverage.slow_nats == 0;
+    if (commits(world) != commits_before + (is_learning ? addresses : 0))
         checker_report(world_checker(world), INVARIANT_AGREEMENT,
                        "in %d s without an event there were %" PRIu64 " commits", IDLE_MS / 1000,
                        commits(world) - commits_before);
@@ -113,8 +118,7 @@ void traffic_require_idle(struct campaign *campaign)
                        "in %d s %" PRIu64 " nodes gave only %" PRIu64 " signs of life; %" PRIu64
                        " are needed",
                        IDLE_MS / 1000, nodes, after.sent - before.sent, needed);
-    if (after.sent - before.sent > allowed && after.lost_at_nats > before.lost_at_nats &&
-        campaign->coverage.slow_nats == 0) {
+    if (is_learning && (after.sent - before.sent > allowed || addresses > 0)) {
         campaign->coverage.slow_nats++;
         world_run(world, NAT_LEARNING_MS);
         traffic_require_idle(campaign);

@@ -133,6 +133,7 @@ struct world_stats {
     uint64_t table_saves_failed;
     uint64_t floors[FLOOR_REASONS]; /* Floors that were taken, by their reason. */
     uint64_t absence_saves;         /* Saves of nothing but how long members are away. */
+    uint64_t address_saves;         /* The same for a new address of a peer. */
 };
 
 /* Creates the nodes and starts them; each but the first joins the first two. Ends the process if

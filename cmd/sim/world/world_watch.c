@@ -184,6 +184,7 @@ static int watched_save(struct gossip_store *store, const struct gossip_record *
                       would_outlive_a_crash(node, records, count);
 
     node->saves++;
+    world->stats.address_saves += count == 1 && records->kind == GOSSIP_RECORD_PEER;
     world->stats.absence_saves +=
         count == 1 && records->kind == GOSSIP_RECORD_META && absence_is_in(&records->as.meta);
     trace_number(&world->trace, node->number);
