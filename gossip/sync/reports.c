@@ -277,7 +277,21 @@ static struct peer *informant_of(const struct gossip_node *node, const struct pe
     return absence_is_indirect(node, member) && may_ask(informant) ? informant : NULL;
 }
 
-/* The next neighbour in turn; best one that has not denied that it hears member. */
+void reports_ask_first(struct gossip_node *node, uint32_t neighbour)
+{
+    node->reports.next = neighbour;
+}
+
+/* Whether a neighbour hears only us, and so can report on nobody. */
+static bool is_leaf(const struct gossip_node *node, const struct peer *neighbour)
+{
+    return neighbour->spread.hears_only &&
+           neighbour->spread.id_count ==
+               (size_t)spread_hears(&neighbour->spread, node->identity->node);
+}
+
+/* The next neighbour in turn; best one that has not denied that it hears member, or else no leaf.
+ */
 static struct peer *choose_explored(struct gossip_node *node, const struct peer *member)
 {
     struct peer *chosen = NULL;
@@ -286,7 +300,8 @@ static struct peer *choose_explored(struct gossip_node *node, const struct peer 
         struct peer *neighbour = node->peers.items[(node->reports.next + i) % node->peers.count];
         bool hears = spread_hears(&neighbour->spread, member->certificate.node);
 
-        if (!may_ask(neighbour) || (chosen != NULL && !hears))
+        if (!may_ask(neighbour) ||
+            (chosen != NULL && !hears && (!is_leaf(node, chosen) || is_leaf(node, neighbour))))
             continue;
         chosen = neighbour;
         if (hears)

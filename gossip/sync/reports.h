@@ -29,4 +29,7 @@ int reports_time(struct gossip_node *node);
 uint64_t reports_deadline(const struct gossip_node *node);
 void reports_clear(struct gossip_node *node);
 
+/* This neighbour hears other nodes than before, so it has the next turn to be asked. */
+void reports_ask_first(struct gossip_node *node, uint32_t neighbour);
+
 #endif

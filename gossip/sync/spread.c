@@ -11,6 +11,7 @@
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
+#include "gossip/sync/reports.h"
 #include "gossip/sync/round.h"
 #include "gossip/sync/serve.h"
 #include "gossip/sync/window.h"
@@ -138,6 +139,7 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
         memcpy(peer->ids, ids->data, ids->size);
         check_missed(node, peer);
         reports_soon_of_all(node);
+        reports_ask_first(node, number);
         if (node->pace.tell_ms == UINT64_MAX && peer->told != unheard(node) && has_use(node, peer))
             node_hearing_changed(node);
     }

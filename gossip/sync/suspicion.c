@@ -45,8 +45,24 @@ static size_t collect(struct gossip_node *node, enum suspicion suspicion,
     return count;
 }
 
+/* The peer that watches a suspect (round.c), if we hear it; else NO_PEER. */
+static uint32_t find_watcher(const struct peers *peers, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    size_t place =
+        peers_place_of_key(peers, peers->items[peers_find_node(peers, id)]->certificate.key);
+
+    for (size_t i = peers->count - 1; i > 0; i--) {
+        uint32_t number = peers->by_key[(place + i) % peers->count];
+
+        if (peers->items[number]->state == GOSSIP_PEER_ALIVE)
+            return number;
+    }
+    return NO_PEER;
+}
+
 /* Asks up to limit peers about the peers that collect() finds. Starts at a random one. Also asks
- * the peer that we have joined: behind NATs no other may be of help. */
+ * the peer that we have joined, and the first suspect's watcher: behind NATs no other may be of
+ * help. */
 static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t limit)
 {
     uint8_t ids[ASKED_AT_ONCE][GOSSIP_ID_SIZE];
@@ -54,19 +70,22 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t
         .ask = {ids[0], collect(node, suspicion, ids) * GOSSIP_ID_SIZE}};
     uint8_t message[GOSSIP_PLAIN_MAX];
     uint32_t join = liveness_find_join(node);
+    uint32_t watcher;
     size_t start;
     size_t size;
 
     if (addresses.ask.size == 0 || limit == 0)
         return GOSSIP_OK;
     size = wire_encode_addresses(&addresses, message, sizeof(message) - 1);
+    watcher = find_watcher(&node->peers, ids[0]);
     start = (size_t)random_below(&node->random, node->peers.count);
     for (size_t i = 0; i < node->peers.count; i++) {
         uint32_t other = (uint32_t)((start + i) % node->peers.count);
         int error;
 
         if (node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||
-            node->peers.items[other]->missed > 0 || (limit == 0 && other != join) ||
+            node->peers.items[other]->missed > 0 ||
+            (limit == 0 && other != join && other != watcher) ||
             liveness_leaves_to_gateway(node, node->peers.items[other]))
             continue;
         limit -= limit > 0;

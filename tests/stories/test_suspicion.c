@@ -12,10 +12,12 @@
 #include <string.h>
 #include <cmocka.h>
 
-enum { NODES = 5 };
+#include "gossip/membership.h"
+
+enum { NODES = 5, MANY = 14 };
 
 /* How the nodes stand to each other, as their notices told. */
-static unsigned told_silent[NODES]; /* By how many each was called silent. */
+static unsigned told_silent[MANY]; /* By how many each was called silent. */
 
 static void narrate(void *context, uint64_t time_ms, const char *line)
 {
@@ -136,6 +138,64 @@ static void answers_at_last(struct story *story)
     story_end(story);
 }
 
+/* As behind a NAT, only the way stays open that is used often: from the node before, by key. */
+static void only_its_watcher_hears_it(struct story *story)
+{
+    struct world *world = story_begin(story, MANY);
+    unsigned first = 0;
+    unsigned last = 0;
+
+    for (unsigned i = 0; i < MANY; i++) {
+        const uint8_t *key = gossip_identity_key(world_identity(world, i));
+
+        if (memcmp(key, gossip_identity_key(world_identity(world, first)), GOSSIP_KEY_SIZE) < 0)
+            first = i;
+        if (memcmp(key, gossip_identity_key(world_identity(world, last)), GOSSIP_KEY_SIZE) > 0)
+            last = i;
+    }
+    story_meet(world);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    memset(told_silent, 0, sizeof(told_silent));
+    world_set_narrator(world, narrate, NULL);
+    for (unsigned i = 0; i < MANY; i++) {
+        if (i != first && i != last)
+            story_unlink(world, first, i);
+        world_run(world, 30 * STORY_SECOND_MS);
+    }
+    world_run(world, 5 * STORY_MINUTE_MS);
+    assert_int_equal(told_silent[first], 0);
+    story_end(story);
+}
+
+/* n1 is the hub of many, and reaches n3 only by n2. n3 is back, and five others stay absent. */
+static void hub_asks_who_has_news(struct story *story)
+{
+    struct world *world =
+        story_begin_with(story, MANY, &(struct world_options){.absent_ms = 2 * STORY_MINUTE_MS});
+    struct gossip_health health = {.size = sizeof(health)};
+    unsigned unheard = 0;
+
+    story_meet(world);
+    story_unlink(world, 0, 2);
+    for (unsigned i = 3; i < MANY; i++) {
+        for (unsigned j = 1; j < i; j++)
+            story_unlink(world, i, j);
+    }
+    for (unsigned i = 2; i < 8; i++)
+        world_stop(world, i);
+    world_stop(world, 0);
+    world_start(world, 0);
+    world_run(world, 10 * STORY_MINUTE_MS);
+    world_start(world, 2);
+    world_run(world, 30 * STORY_SECOND_MS);
+    for (size_t i = 0; gossip_health(world_gossip(world, 0), i, &health) == GOSSIP_OK; i++)
+        unheard += health.progress == GOSSIP_PROGRESS_UNHEARD;
+    assert_int_equal(unheard, 5);
+    story_end(story);
+}
+
+LONG_STORY(only_its_watcher_hears_it, 2)
+LONG_STORY(hub_asks_who_has_news, 3)
 STORY_OF_MEMORY(only_the_way_is_gone)
 STORY_OF_MEMORY(one_has_gone)
 STORY_OF_MEMORY(answers_at_last)
@@ -143,8 +203,8 @@ STORY_OF_MEMORY(answers_at_last)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(only_the_way_is_gone),
-        STORY_TEST(one_has_gone),
+        STORY_TEST(only_the_way_is_gone),  STORY_TEST(only_its_watcher_hears_it),
+        STORY_TEST(hub_asks_who_has_news), STORY_TEST(one_has_gone),
         STORY_TEST(answers_at_last),
     };
 
