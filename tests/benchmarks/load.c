@@ -152,7 +152,8 @@ static bool ask(struct load *load, struct client *client)
 
     client->began = now();
     client->link.answer.size = 0;
-    if ((load->end > 0 && client->began > load->end) || (!load->reads && load->sent >= load->count))
+    if ((load->end > 0 && load->sent > 0 && client->began > load->end) ||
+        (!load->reads && load->sent >= load->count))
         return false;
     if (load->reads) {
         for (size_t i = 0; i < load->at_once; i++) {
@@ -322,7 +323,7 @@ int main(int argc, char **argv)
     seconds = argc == 9                      ? run_watch(&load, argv[2], argv[8], seconds)
               : strcmp(argv[3], "list") == 0 ? run_list(&load, argv[2])
                                              : run_clients(&load, argv[2], clients, seconds);
-    need(load.time_count > 0, "there was no time for a request", NULL);
+    need(load.time_count > 0, "no request was answered", NULL);
     qsort(load.times, load.time_count, sizeof(*load.times), by_size);
     printf("{\"count\":%" PRIu64 ",\"per_second\":%.1f,\"p50_ms\":%.4f,\"p99_ms\":%.4f}\n",
            load.sent, (double)load.sent / seconds, load.times[load.time_count / 2] * 1e3,
