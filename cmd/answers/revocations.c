@@ -117,7 +117,9 @@ size_t revocations_add_warnings(const struct subject *subject, size_t label_widt
                            "node does that, so `gossip evict` it\n");
         count++;
     }
-    if (!members_next(subject, members_lacks_revocation, NULL, &index))
+    /* Nobody confirms anything to a node that is out. */
+    if (subject_is_out(subject, gossip_identity_key(subject->identity)) ||
+        !members_next(subject, members_lacks_revocation, NULL, &index))
         return count;
     colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
     revocations_add_lacking(subject, ret_text);

@@ -249,7 +249,8 @@ static void test_notices(void **state)
          "keys; if one has replaced the other, there is nothing to do\" key=0000000000000002"},
         {GOSSIP_NOTICE_EVICTED, 0,
          "level=error event=evicted next=\"ask whoever has the cluster's key; to take part again, "
-         "make a new node in a new directory: gossip init --cluster\""},
+         "stop the node and run gossip join: in its directory if it was only removed, else in a "
+         "new one\""},
         {GOSSIP_NOTICE_BUDGET, GOSSIP_BUDGET_EPOCHS,
          "level=warn event=budget node=n2 address=127.0.0.1:7002 budget=epochs"},
     };

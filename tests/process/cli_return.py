@@ -27,6 +27,7 @@ class ReturnTest(MembersFixture):
         self.check(self.join("b", line), NO, err="only once it has heard")
         self.do("a", verb, "b")
         self.up("b").wait_line("event=evicted")
+        self.assertNotIn("start or remove", self.do("b", "status"))
         self.check(self.join("b", line), NO, err="a stopped node")
         self.down("b")
         return line

@@ -64,7 +64,7 @@ struct api_fault api_publish_fault(const struct api *api, int error)
     case GOSSIP_ERR_LEFT:
         return (struct api_fault){
             409, EXIT_NO, "this node has left the cluster; the event was not written",
-            "write at another node, or make a new one with `gossip init --cluster`"};
+            "write at another node, or make a new one with `gossip join`"};
     case GOSSIP_ERR_LIMIT:
         return (struct api_fault){507, EXIT_NO,
                                   "a limit of the protocol was reached; the event was not written",

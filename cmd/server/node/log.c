@@ -429,8 +429,8 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
         return "tell them apart by their keys; if one has replaced the other, there is nothing to "
                "do";
     case GOSSIP_NOTICE_EVICTED:
-        return "ask whoever has the cluster's key; to take part again, make a new node in a new "
-               "directory: gossip init --cluster";
+        return "ask whoever has the cluster's key; to take part again, stop the node and run "
+               "gossip join: in its directory if it was only removed, else in a new one";
     case GOSSIP_NOTICE_AHEAD:
         return "nothing if the clock is right now and the order of events in the log does not "
                "matter; else stop the node and run gossip recover --force";
