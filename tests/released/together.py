@@ -8,10 +8,12 @@ RELEASE is the command of the release VERSION. NAMEs choose tests.
 Where a test has a `first` and a `second` version, it is told twice, with the two in either place.
 """
 
+import itertools
 import json
 import os
 import re
 import signal
+import subprocess
 import sys
 import unittest
 
@@ -26,6 +28,7 @@ from fixture import GOSSIP, NO, OK, CommandFixture, gossip, wait_until  # pylint
 from set_back import put_back, set_back  # pylint: disable=wrong-import-position
 
 MANY = 3000
+FORMER = os.path.join(os.path.dirname(GOSSIP), "../tests/benchmarks/benchmark_former")
 
 
 class Member:
@@ -412,6 +415,45 @@ class RetentionTest(TogetherFixture):
         c = self.member("c", taker, a, options=["--period", "50"])
         wait_until(lambda: c.clock() == {"a": 10}, "c has taken the floor")
         self.assertEqual(c.run("get", "key"), "new")
+
+    def assert_same_answers(self, ours, theirs):
+        def answers(member):
+            dots = ["pod-0:1", "pod-280:2", "pod-285:1", "pod-299:1", "pod-299:2", "a:1", "old:1"]
+            asked = [("relation", *pair) for pair in itertools.combinations(dots, 2)]
+            asked += [("get", key) for key in ("last", "pod/5", "pod/285", "pod/295")]
+            for words in asked:
+                result = gossip(*words, "--dir", member.directory, "--json", command=member.command)
+                answer = json.loads(result.out or "{}")
+                yield words, result.code, answer.get("relation"), [value["dot"] for value in answer.get("values", [])]
+
+        wait_until(lambda: ours.clock() == theirs.clock(), "both have the same clock")
+        self.assertEqual(list(answers(ours)), list(answers(theirs)))
+        self.assertEqual(theirs.run("get", "pod/295"), "0123456789")
+
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    def test_packed_history(self):
+        """300 former authors, by their events and by a floor."""
+        a = Member(self, "a", GOSSIP)
+        self.founder = "a"
+        with open(self.path("a/cluster.key"), "rb") as key, open(self.path("archive"), "wb") as archive:
+            subprocess.run([FORMER, "300"], stdin=key, stdout=archive, check=True)
+        a.run("import", "--yes", self.path("archive"))
+        options = ["--period", "50", "--alone-after", "1ms"]
+        old = Member(self, "old", RELEASE, self.path("a/cluster.key"))
+        for member in a, old:
+            member.start(options=options)
+            member.run("put", "last", member.name)
+        old.stop()
+        old.start(a, options=options)
+        self.assert_same_answers(a, old)
+        wait_until(lambda: a.lines("peers", "--short")[0]["version"] == VERSION, "a knows the version")
+        old.run("wait", "clock", a.run("clock", *["--token"] * IS_BEFORE_THIRD).strip())
+        old.run("delete", "pod/285")
+        self.assert_same_answers(a, old)
+        old.stop()
+        a.run("remove", "old")
+        self.assertGreater(a.lines("prune", "--keep", "3", "--timeout", "50s")[0]["pruned"], 590)
+        self.assert_same_answers(a, self.member("late", RELEASE, a, options=options))
 
     @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
     def test_floor_of_release(self):
