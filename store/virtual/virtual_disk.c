@@ -163,7 +163,7 @@ bool virtual_disk_flip(struct virtual_disk *disk, const char *name, uint64_t off
     if (file == NULL || offset >= file->shown.size)
         return false;
     file->shown.bytes[offset] ^= (uint8_t)(1u << bit);
-    if (offset < file->durable.size)
+    if (offset < file->durable.size && file->durable.bytes != file->shown.bytes)
         file->durable.bytes[offset] ^= (uint8_t)(1u << bit);
     disk->stats.flipped++;
     return true;

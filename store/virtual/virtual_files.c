@@ -10,7 +10,7 @@
 /* ---- Contents. ---- */
 
 /* A file that outgrows SMALL_FILE is a database or its log, and soon has SMALL_STORE bytes. */
-enum { SMALL_FILE = 2048, SMALL_STORE = 96 * 1024 };
+enum { SMALL_FILE = 2048, SMALL_STORE = 96 * 1024, SHARED_LEAST = 256 * 1024 };
 
 /* Makes room for both contents, so that neither sync nor crash needs memory. */
 static bool reserve(struct virtual_file *file, uint64_t size)
@@ -19,6 +19,12 @@ static bool reserve(struct virtual_file *file, uint64_t size)
     uint8_t *shown;
     uint8_t *durable;
 
+    if (file->capacity > 0 && file->durable.bytes == file->shown.bytes) {
+        durable = malloc((size_t)file->capacity);
+        if (durable == NULL)
+            return false;
+        file->durable.bytes = memcpy(durable, file->shown.bytes, (size_t)file->durable.size);
+    }
     if (size <= file->capacity)
         return true;
     if (capacity < size)
@@ -123,7 +129,8 @@ static void apply_to_names(struct virtual_directory *directory, const struct vir
 
 static void free_file(struct virtual_file *file)
 {
-    free(file->shown.bytes);
+    if (file->shown.bytes != file->durable.bytes)
+        free(file->shown.bytes);
     free(file->durable.bytes);
     free(file);
 }
@@ -527,7 +534,7 @@ static void show_durable(struct virtual_files *files)
 {
     for (struct virtual_file *file = files->first; file != NULL; file = file->next) {
         if (file->durable.size > 0)
-            memcpy(file->shown.bytes, file->durable.bytes, (size_t)file->durable.size);
+            memmove(file->shown.bytes, file->durable.bytes, (size_t)file->durable.size);
         file->shown.size = file->durable.size;
         file->forsaken = false;
     }
@@ -582,10 +589,24 @@ void virtual_files_open(struct virtual_file *file)
     file->opened++;
 }
 
+/* Saves half of the memory for the disks of nodes that are gone. reserve() undoes it. */
+static void share_contents(const struct virtual_files *files, struct virtual_file *file)
+{
+    if (file->shown.size < SHARED_LEAST || file->shown.bytes == file->durable.bytes ||
+        file->forsaken)
+        return;
+    for (size_t i = 0; i < files->change_count; i++)
+        if (is_of_file(&files->changes[i], file))
+            return;
+    free(file->durable.bytes);
+    file->durable.bytes = file->shown.bytes;
+}
+
 void virtual_files_close(struct virtual_files *files, struct virtual_file *file)
 {
     assert(file->opened > 0);
-    file->opened--;
+    if (--file->opened == 0)
+        share_contents(files, file);
     forget_files(files);
 }
 

@@ -120,6 +120,21 @@ static void crash(struct virtual_disk *disk, enum virtual_damage damage)
 
 /* ---- What a crash leaves. ---- */
 
+/* Such a file has its bytes only once while it is closed. */
+static void test_large_file(void **state)
+{
+    struct virtual_disk *disk = make(1);
+
+    (void)state;
+    assert_int_equal(fill(disk, "a", 300000, 1, 1), 0);
+    settle(disk, "a", 1, 100);
+    assert_true(virtual_disk_flip(disk, "a", 99, 1));
+    assert_int_equal(fill(disk, "a", 0, 2, 50), 0);
+    crash(disk, VIRTUAL_DAMAGE_LOST);
+    assert_int_equal(run_of(disk, "a", 0, 1), 99);
+    virtual_disk_destroy(disk);
+}
+
 static void test_contents_last_once_synced(void **state)
 {
     struct virtual_disk *disk = make(1);
@@ -882,6 +897,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_contents_last_once_synced),
+        cmocka_unit_test(test_large_file),
         cmocka_unit_test(test_names_last_once_the_directory_is_synced),
         cmocka_unit_test(test_no_damage),
         cmocka_unit_test(test_torn),

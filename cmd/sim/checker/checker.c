@@ -388,7 +388,11 @@ void checker_learn_author(struct checker *checker, unsigned number,
                           const struct gossip_author_record *record, bool is_saved)
 {
     struct node_record *node = &checker->nodes[number];
-    uint32_t author = history_find_author(&checker->history, record->id);
+    uint32_t known = checker_author(node, record->number);
+    uint32_t author = known != HISTORY_NONE && memcmp(checker->history.authors[known].id,
+                                                      record->id, GOSSIP_ID_SIZE) == 0
+                          ? known
+                          : history_find_author(&checker->history, record->id);
     bool is_new = author == HISTORY_NONE;
     bool is_named;
 

@@ -46,10 +46,16 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
     pair->heard_ms = checker->time_ms;
 }
 
+static size_t hint_of(const uint8_t *key)
+{
+    return (size_t)key[0] << 4 | key[1] >> 4;
+}
+
 void checker_learn_member(struct checker *checker, unsigned number,
                           const struct gossip_record *record, bool is_saved)
 {
     struct certificate certificate;
+    unsigned *hint;
 
     /* Each key of the cluster gives a member another certificate. */
     if (record->kind != GOSSIP_RECORD_SIGNED ||
@@ -57,7 +63,9 @@ void checker_learn_member(struct checker *checker, unsigned number,
         !certificate_read(checker->crypto, &checker->arena, record->as.signed_record.bytes,
                           record->as.signed_record.size, &certificate))
         return;
-    for (unsigned i = 0; i < checker->node_max; i++) {
+    hint = &checker->node_hints[hint_of(certificate.key)];
+    for (unsigned turn = 0; turn < checker->node_max; turn++) {
+        unsigned i = checker->has_clones ? turn : (*hint + turn) % checker->node_max;
         const struct gossip_identity *identity = checker->nodes[i].identity;
         struct pair *pair = pair_of(checker, number, i);
 
@@ -67,6 +75,7 @@ void checker_learn_member(struct checker *checker, unsigned number,
         if (is_saved && !pair->is_member)
             pair->present_ms = present_until(checker, number, i);
         pair->is_member = true;
+        *hint = i;
         return;
     }
 }
@@ -138,10 +147,13 @@ static bool has_left(const struct checker *checker, unsigned number, const uint8
     return false;
 }
 
-static bool is_evicted(const struct checker *checker, const struct gossip_identity *identity)
+static bool is_evicted(struct checker *checker, const struct gossip_identity *identity)
 {
-    for (size_t i = 0; i < checker->eviction_count; i++) {
-        if (eviction_excludes(&checker->evictions[i], identity->cluster, identity->key))
+    unsigned *hint = &checker->eviction_hints[hint_of(identity->key)];
+
+    for (size_t i = 0; i < checker->eviction_count; i++, ++*hint) {
+        *hint %= (unsigned)checker->eviction_count;
+        if (eviction_excludes(&checker->evictions[*hint], identity->cluster, identity->key))
             return true;
     }
     return false;
@@ -312,7 +324,10 @@ void checker_received(struct checker *checker, unsigned number, struct gossip_do
 
     if (event == HISTORY_NONE)
         return;
-    for (unsigned i = 0; i < checker->node_max && holders < count; i++)
+    /* Nodes that were gone before its writer came do not have it, so they come last. */
+    for (unsigned turn = 0, i = checker->history.events[event].node;
+         turn < checker->node_max && holders < count;
+         turn++, i = i + 1 < checker->node_max ? i + 1 : 0)
         holders += checker->nodes[i].identity != NULL &&
                    checker->nodes[i].identity != node->identity &&
                    may_believe(checker, number, i, event);

@@ -127,9 +127,12 @@ struct checker {
     struct history history;
     struct node_record *nodes;
     unsigned node_max;
-    bool has_clones;            /* Some nodes have one identity. */
-    bool has_away;              /* Some node never starts again. */
-    uint64_t delivered_before;  /* For new nodes, as in checker_begin_at(). */
+    bool has_clones;           /* Some nodes have one identity. */
+    bool has_away;             /* Some node never starts again. */
+    uint64_t delivered_before; /* For new nodes, as in checker_begin_at(). */
+    /* By 12 bits of a key: where the last search for its node or its eviction has ended. */
+    unsigned node_hints[1 << 12];
+    unsigned eviction_hints[1 << 12];
     struct pair *pairs;         /* The keys of boxes: node_max * node_max. */
     struct eviction *evictions; /* All that were issued. */
     size_t eviction_count;
