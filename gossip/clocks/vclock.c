@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/clocks/uncovered.h"
 #include "gossip/gossip.h"
 #include "gossip/limits.h"
 
@@ -338,25 +339,8 @@ bool gossip_vclock_covers_dot(const struct gossip_vclock *clock, uint32_t author
 
 bool gossip_vclock_covers(const struct gossip_vclock *clock, const struct gossip_vclock *other)
 {
-    enum { BLOCK = 32 };
-    size_t i = clock->count;
+    size_t rest = clock->count;
+    size_t index = other->count;
 
-    /* Clocks mostly differ in their newest authors, and are equal in long stretches of old ones. */
-    for (size_t j = other->count; j > 0;) {
-        if (i < j)
-            return false;
-        if (j % BLOCK == 0 &&
-            memcmp(clock->counters + i - BLOCK, other->counters + j - BLOCK,
-                   BLOCK * sizeof(*clock->counters)) == 0 &&
-            memcmp(clock->authors + i - BLOCK, other->authors + j - BLOCK,
-                   BLOCK * sizeof(*clock->authors)) == 0) {
-            i -= BLOCK;
-            j -= BLOCK;
-        } else if (clock->authors[--i] <= other->authors[j - 1]) {
-            j--;
-            if (clock->authors[i] < other->authors[j] || clock->counters[i] < other->counters[j])
-                return false;
-        }
-    }
-    return true;
+    return index <= rest && !uncovered_next(clock, other, &rest, &index);
 }

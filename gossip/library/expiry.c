@@ -37,8 +37,8 @@ static void add_key(const struct peer *peer, struct writer *keys)
 
 static int list_silent(const struct gossip_node *node, uint64_t silent_ms, struct writer *keys)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
 
         if (is_silent(node, peer,
                       silent_ms != 0 ? silent_ms : rights_expiry_ms(peer->certificate.rights)))
@@ -70,8 +70,8 @@ static bool hears_most(const struct gossip_node *node, bool hears_any)
     size_t lasting = rights_expiry_ms(node->identity->certificate.rights) == 0;
     size_t heard = lasting;
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
 
         hears_any |= peer->state == GOSSIP_PEER_ALIVE && holdings_takes_part(peer);
         if (!holdings_takes_part(peer) || rights_expiry_ms(peer->certificate.rights) != 0)
@@ -137,8 +137,8 @@ static int list_expired(const struct gossip *gossip, struct writer *keys)
     if (node->peers.count - node->peers.out_count > WAITING_MAX &&
         (waiting = calloc(node->peers.count, sizeof(*waiting))) == NULL)
         return GOSSIP_ERR_NOMEM;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
 
         if (!has_expired(gossip, peer))
             continue;

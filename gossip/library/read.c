@@ -401,8 +401,8 @@ size_t gossip_signed_count(const struct gossip *gossip)
 
     if (check_readable(gossip) < 0)
         return 0;
-    for (size_t i = 0; i < authors->count; i++)
-        count += authors->items[i]->proof != NULL;
+    for (const struct author *author = authors->cut; author != NULL; author = author->next_cut)
+        count += author->proof != NULL;
     return count;
 }
 

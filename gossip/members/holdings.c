@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/clocks/uncovered.h"
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/lacks.h"
@@ -132,10 +133,11 @@ uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer)
 
     if (peer->holdings.clock.count == 0 && !holdings_takes_part(peer))
         return node->authors.counted;
-    for (size_t i = 0; i < node->have.count; i++) {
+    for (size_t rest = peer->holdings.clock.count, i = node->have.count;
+         uncovered_next(&peer->holdings.clock, &node->have, &rest, &i);) {
         uint64_t has = gossip_vclock_get(&peer->holdings.clock, node->have.authors[i]);
 
-        if (has < node->have.counters[i] && lacks < GOSSIP_COUNTER_MAX)
+        if (lacks < GOSSIP_COUNTER_MAX)
             lacks += node->have.counters[i] - has;
     }
     return lacks;

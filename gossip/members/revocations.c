@@ -270,8 +270,9 @@ bool revocations_ask(struct gossip_node *node, size_t most)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < node->peers.count && count < most; i++) {
-        struct peer *peer = node->peers.items[(node->turns.next_peer + i) % node->peers.count];
+    for (size_t i = 0; i < node->peers.met_count && count < most; i++) {
+        struct peer *peer =
+            node->peers.items[peers_met_from(&node->peers, node->turns.next_peer, i)];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
             !revocations_lacks(node, peer))

@@ -177,15 +177,21 @@ static int review_self(struct gossip_node *node)
 
 int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 {
+    bool is_removal = memcmp(eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0;
     int error = GOSSIP_OK;
 
     node->standing.has_evictions = true;
-    for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
+    /* A removal makes no certificate void. */
+    for (size_t i = 0; is_removal && i < eviction->last_count && error >= 0; i++) {
+        uint32_t number = peers_find_key(&node->peers, eviction->last[i].hash);
+
+        if (number != NO_PEER)
+            error = standing_review(node, number);
+    }
+    for (uint32_t i = 0; !is_removal && i < node->peers.count && error >= 0; i++) {
         const struct certificate *certificate = &node->peers.items[i]->certificate;
 
-        /* A removal makes no certificate void. */
-        if ((certificate->has_issuer &&
-             memcmp(eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) != 0) ||
+        if (certificate->has_issuer ||
             eviction_excludes(eviction, node->identity->cluster, certificate->key))
             error = standing_review(node, i);
     }

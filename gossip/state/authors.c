@@ -50,11 +50,10 @@ size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_S
 
 static uint32_t *hint_of(const struct authors *authors, const uint8_t *id)
 {
-    uint32_t bits;
-    uint32_t *hint;
+    /* Long lists ascend by id, so they pass through the hints in order. */
+    uint64_t bits = (uint64_t)id[0] << 16 | (uint64_t)id[1] << 8 | id[2];
+    uint32_t *hint = &authors->hints[bits * authors->capacity * HINTS_PER_AUTHOR >> 24];
 
-    memcpy(&bits, id, sizeof(bits));
-    hint = &authors->hints[bits & (authors->capacity * HINTS_PER_AUTHOR - 1)];
     for (int i = 1;
          i < HINTS_TRIED && *hint != 0 && memcmp(authors->ids[*hint], id, GOSSIP_ID_SIZE) != 0; i++)
         hint++;

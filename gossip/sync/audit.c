@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/clocks/uncovered.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/proving.h"
 #include "gossip/floors/prune.h"
@@ -78,11 +79,13 @@ bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
 
 static bool has_our_floor(const struct gossip_node *node, const struct peer *peer)
 {
-    for (uint32_t i = 0; i < node->authors.count; i++) {
-        const struct author *author = node->authors.items[i];
-        uint64_t has = gossip_vclock_get(&peer->holdings.clock, i);
+    const struct gossip_vclock *has = &peer->holdings.clock;
 
-        if (has < author->stored.floor && has < author_have(author))
+    for (size_t rest = has->count, i = node->have.count;
+         uncovered_next(has, &node->have, &rest, &i);) {
+        uint32_t author = node->have.authors[i];
+
+        if (gossip_vclock_get(has, author) < node->authors.items[author]->stored.floor)
             return false;
     }
     return true;

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/clocks/uncovered.h"
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
@@ -46,18 +47,39 @@ void receipts_hurry(struct gossip_node *node)
     node->receipts.due_ms = 0;
 }
 
+/* The place in by_id from which on holdings may lack events. Gives up if they lack many. */
+static size_t skip_held(const struct gossip_node *node, const struct holdings *holdings)
+{
+    size_t first = node->authors.count;
+
+    for (size_t rest = holdings->clock.count, i = node->have.count, count = 0;
+         uncovered_next(&holdings->clock, &node->have, &rest, &i); count++) {
+        size_t place = authors_place(&node->authors, node->authors.ids[node->have.authors[i]]);
+
+        if (count >= node->authors.count / 256)
+            return holdings->asking.place;
+        if (place >= holdings->asking.place && place < first)
+            first = place;
+    }
+    return first;
+}
+
 int receipts_ask(struct gossip_node *node, uint32_t number)
 {
     struct holdings *holdings = &node->peers.items[number]->holdings;
     uint8_t bytes[AUTHORS_MAX * ASKED_SIZE];
     struct writer ids = {bytes, sizeof(bytes), 0, false};
 
-    for (; holdings->asking.place < node->authors.count && ids.size < ids.capacity;
-         holdings->asking.place++) {
-        const struct author *author =
-            node->authors.items[node->authors.by_id[holdings->asking.place]];
+    for (bool skips = true; ids.size < ids.capacity; holdings->asking.place++) {
+        const struct author *author;
 
-        if (gossip_vclock_get(&holdings->clock, author->stored.number) >= author_have(author))
+        if (skips)
+            holdings->asking.place = skip_held(node, holdings);
+        if (holdings->asking.place >= node->authors.count)
+            break;
+        author = node->authors.items[node->authors.by_id[holdings->asking.place]];
+        skips = gossip_vclock_get(&holdings->clock, author->stored.number) < author_have(author);
+        if (!skips)
             continue;
         write_bytes(&ids, author->stored.id, GOSSIP_ID_SIZE);
         write_fixed(&ids, author_have(author), 8);

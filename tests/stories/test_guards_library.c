@@ -122,7 +122,8 @@ static void replaced_value_gets_no_delete(struct story *story)
         put(world_gossip(world, writer), "a", 0);
         settle(world);
         assert_int_equal(wait_for_delete(world, gossip, NULL), NEVER_MS);
-        author_of(world, writer)->stored.cut = 2 - writer; /* That brings the value back. */
+        authors_set_cut(&gossip->node->authors, author_of(world, writer),
+                        2 - writer); /* That brings the value back. */
         assert_in_range(wait_for_delete(world, gossip, NULL), STORY_MINUTE_MS, NEVER_MS - 1);
         story_end(story);
     }
@@ -1177,7 +1178,7 @@ static void reader_skips_what_no_longer_counts(struct story *story)
     put(world_gossip(world, 1), "a", 0);
     put(world_gossip(world, 1), "b", 0);
     settle(world);
-    author_of(world, 1)->stored.cut = 2;
+    authors_set_cut(&gossip->node->authors, author_of(world, 1), 2);
     assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
     assert_int_equal(reader_step(reader, &event), 1);
     assert_int_equal(reader_step(reader, &event), READER_PASSED);
@@ -1496,7 +1497,7 @@ static void listing_skips_only_deleted_keys(struct story *story)
     assert_int_equal(write_with(world_gossip(world, 1), delete_a), GOSSIP_OK);
     settle(world);
     assert_int_equal(count_values(gossip), 0);
-    author_of(world, 1)->stored.cut = 3;
+    authors_set_cut(&gossip->node->authors, author_of(world, 1), 3);
     author_of(world, 1)->proof = &proof;
     assert_int_equal(count_values(gossip), 1);
     author_of(world, 1)->proof = NULL;

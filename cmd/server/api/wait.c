@@ -66,7 +66,7 @@ static struct steps count_steps(const struct subject *subject, const struct api_
     struct gossip_peer peer;
 
     for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (subject_reach(subject, i, &peer) != REACH_ALIVE)
+        if (peer.state != GOSSIP_PEER_ALIVE || subject_reach(subject, i, &peer) != REACH_ALIVE)
             continue;
         steps.alive++;
         steps.done += is_done(subject, wait, i, &peer);
