@@ -83,12 +83,13 @@ static bool judge_yes(struct campaign *campaign, unsigned number)
     for (size_t i = 0; i < peers->count; i++) {
         const struct peer *peer = peers->items[i];
         unsigned other = world_find_key(world, peer->certificate.key);
-        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 && !peer->has_left &&
+        bool has_answered = peer->answers > 0 || peer->in_step; /* By an exchange of its own. */
+        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && has_answered && !peer->has_left &&
                                  other != UINT_MAX && world_takes_part(world, other)
                              ? find_lacking(campaign, number, other)
                              : HISTORY_NONE;
 
-        is_answered = is_answered || peer->answers > 0;
+        is_answered = is_answered || has_answered;
         if (event != HISTORY_NONE && !excuse_limited(campaign, number, other))
             checker_report(
                 world->checker, INVARIANT_READY,
