@@ -221,7 +221,8 @@ static enum exit_code complain_of_node(const struct directory *directory, const 
     const char *path = directory->path;
 
     if (error == GOSSIP_ERR_SET_BACK)
-        complain("renew: the node on %s was restored, moved or has forked, and may lack events of "
+        complain("renew: the node on %s was restored or moved, has forked or has written alone, "
+                 "and may lack events of "
                  "its own; start it, publish an event, wait until it is in step, and stop it",
                  path);
     else if (error == GOSSIP_ERR_RENEWED || error == GOSSIP_ERR_FOREIGN)

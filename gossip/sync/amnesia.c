@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/base/bytes.h"
 #include "gossip/sync/double.h"
 #include "gossip/format/fingerprint.h"
@@ -130,6 +131,8 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
         amnesia->reboot.was_running = meta->number != 0;
     if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL)
         amnesia->is_backup = meta->number != 0;
+    if (strcmp(meta->name, "alone") == 0 && meta->bytes == NULL)
+        amnesia->alone_seq = meta->number;
     if (strcmp(meta->name, "cloned") == 0 && meta->bytes == NULL)
         amnesia->yielded_before = meta->number != 0;
     if (strcmp(meta->name, "evidence") == 0 && meta->bytes == NULL)
@@ -432,10 +435,30 @@ static int end_wait(struct gossip_node *node)
     return batch_save_number(&node->batch, "cloned", 0);
 }
 
+static int review_alone(struct gossip_node *node)
+{
+    struct amnesia *amnesia = &node->amnesia;
+    const struct author *self = own(node);
+    uint64_t seq = amnesia->alone_seq;
+
+    if (amnesia->start == START_ALONE && node->peers.has_saved &&
+        self->in_run.first_written > self->saved)
+        seq = self->in_run.first_written;
+    else if (self->in_run.confirmed >= least(seq, author_have(self)))
+        seq = 0;
+    if (seq == amnesia->alone_seq || node->space.is_read_only)
+        return GOSSIP_OK;
+    amnesia->alone_seq = seq;
+    return batch_save_number(&node->batch, "alone", seq);
+}
+
 int amnesia_time(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
+    int error = review_alone(node);
 
+    if (error < 0)
+        return error;
     /* A node that has waited in vain asks the peers it meets later: evidence is never too late. */
     if (start_is_over(amnesia))
         return amnesia->start == START_ALONE && !node_saves_nothing(node) ? ask_peers(node)

@@ -352,8 +352,8 @@ static void fork_without_proof(struct story *story)
     end_with(story, "V");
 }
 
-/* n2 forks where n1 has pruned, and has a new key before they meet. Its branch is the longer one,
- * or the shorter. */
+/* n2 forks where n1 has pruned, and joins again before they meet; a renewal must wait until then.
+ * Its branch is the longer one, or the shorter. */
 static void fork_of_a_former_key(struct story *story)
 {
     struct world *world = begin(story, 2, 0);
@@ -370,13 +370,17 @@ static void fork_of_a_former_key(struct story *story)
     }
     story_puts(world, 1, "Y");
     world_stop(world, 1);
-    assert_true(is_renewed || world_remove(world, 1, 0, false));
-    assert_int_equal(is_renewed ? world_renew_node(world, 1) : world_join_again(world, 1, 0),
-                     GOSSIP_OK);
+    assert_int_equal(world_renew_node(world, 1), GOSSIP_ERR_SET_BACK);
+    if (!is_renewed) {
+        assert_true(world_remove(world, 1, 0, false));
+        assert_int_equal(world_join_again(world, 1, 0), GOSSIP_OK);
+    }
     world_start(world, 1);
     world_heal(world);
     world_run(world, ABSENT);
-    restart(world, 1);
+    world_stop(world, 1);
+    assert_true(!is_renewed || world_renew_node(world, 1) == GOSSIP_OK);
+    world_start(world, 1);
     world_add(world);
     settle(world);
     end_with(story, "Y V");
