@@ -198,13 +198,13 @@ static bool is_advised(struct world *world, unsigned node, const char *advice)
     return is;
 }
 
-/* A guest has only a secret that a restore has taken from its inviter. */
+/* A guest has only a secret that its parent has lost, to a restore or a full disk. */
 static bool renew_again(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
     unsigned parent = campaign->layout.parents[node];
 
-    return world_takes_part(world, parent) && world->checker->nodes[parent].was_set_back &&
+    return world_takes_part(world, parent) &&
            gossip_generation(world_gossip(world, parent)) <
                world_identity(world, node)->renewal.generation &&
            is_advised(world, node, "`gossip renew cluster`") &&

@@ -108,7 +108,8 @@ void traffic_require_idle(struct campaign *campaign)
     virtual_network_stats(world_network(world), &after);
     /* Two nodes behind NATs can find each other late, and each saves the other's address. */
     addresses = world->stats.address_saves - addresses;
-    is_learning = after.lost_at_nats > before.lost_at_nats && campaign->coverage.slow_nats == 0;
+    is_learning = after.lost_at_nats > (addresses > 0 ? 0 : before.lost_at_nats) &&
+                  campaign->coverage.slow_nats == 0;
     if (commits(world) != commits_before + (is_learning ? addresses : 0))
         checker_report(world_checker(world), INVARIANT_AGREEMENT,
                        "in %d s without an event there were %" PRIu64 " commits", IDLE_MS / 1000,
