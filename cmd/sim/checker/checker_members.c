@@ -242,7 +242,7 @@ static bool is_passing(const struct checker *checker, unsigned number, uint32_t 
             (event->kind == GOSSIP_EVENT_CONTEXT && event->supersedes == NULL));
 }
 
-bool checker_awaits_copy(const struct checker *checker, unsigned number, uint32_t index)
+bool checker_awaits_copy(struct checker *checker, unsigned number, uint32_t index)
 {
     const struct history *history = &checker->history;
     const struct history_event *event = &history->events[index];

@@ -326,7 +326,7 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event);
 
 /* Whether the writer of an event behind a cut can still write it again, and has not. */
-bool checker_awaits_copy(const struct checker *checker, unsigned number, uint32_t index);
+bool checker_awaits_copy(struct checker *checker, unsigned number, uint32_t index);
 
 /* A node writes under the dot of taken. If it is restorable, no member that it knew may have that.
  */
