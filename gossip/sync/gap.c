@@ -375,6 +375,8 @@ static int accept_floor(struct gossip_node *node, struct gap *gap)
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_PERMISSION;
     gap->reason = (enum floor_reason)result;
+    /* No other member takes it from a limited giver, so they must take it from us. */
+    gap->take->is_forced |= coverage_is_limited(node->peers.items[gap->fetch.peer]);
     result = take_admit(node, gap->take, gap->fetch.peer);
     if (result < 0)
         return result;

@@ -157,6 +157,7 @@ static void floor_only_by_order(struct story *story)
     assert_true(world_take_floor(world, SHOP, node));
     world_run(world, STORY_MINUTE_MS);
     assert_string_equal(story_values(world, node), "on");
+    assert_true(world_gossip(world, node)->node->floor.marks.is_forced); /* So others follow. */
     story_end(story);
 }
 
