@@ -137,7 +137,8 @@ void identity_succeed(struct gossip_identity *identity, const struct gossip_iden
     memcpy(identity->previous + 1, older->previous, kept * GOSSIP_KEY_SIZE);
     identity->previous_count = kept + 1;
     identity->has_former =
-        (before->rights & ~now->rights & RIGHTS_MASK) == 0 &&
+        (before->rights & ~now->rights & RIGHTS_MASK & ~(uint32_t)RIGHT_ONLY_EXPIRING) == 0 &&
+        (certificate_may_evict(now) || !certificate_may_evict(before)) &&
         (!now->limit.is_set ||
          (before->limit.is_set && strcmp(before->limit.prefix, now->limit.prefix) == 0));
     if (identity->has_former)
@@ -279,6 +280,20 @@ void gossip_cluster_to_text(const struct gossip_cluster *cluster,
     put_hex(ret_text, "renewal", cluster->renewal.bytes, RENEWAL_SIZE);
 }
 
+/* Version 0.3.0 refuses a new line. So the former seed stands last among the keys, if it has room.
+ */
+static void put_previous(char *text, const struct gossip_identity *identity)
+{
+    uint8_t entries[PREVIOUS_KEYS_MAX][GOSSIP_KEY_SIZE];
+    size_t count = identity->previous_count;
+
+    memcpy(entries, identity->previous, sizeof(entries));
+    if (identity->has_former && count < PREVIOUS_KEYS_MAX)
+        memcpy(entries[count++], identity->former, GOSSIP_SEED_SIZE);
+    put_hex(text, "previous", (const uint8_t *)entries, count * GOSSIP_KEY_SIZE);
+    gossip_wipe(entries, sizeof(entries));
+}
+
 void gossip_identity_to_text(const struct gossip_identity *identity,
                              char ret_text[GOSSIP_IDENTITY_TEXT_MAX])
 {
@@ -295,10 +310,7 @@ void gossip_identity_to_text(const struct gossip_identity *identity,
     if (identity->renewal.generation > 0)
         put_hex(ret_text, "renewal", identity->renewal.bytes, RENEWAL_SIZE);
     if (identity->previous_count > 0)
-        put_hex(ret_text, "previous", (const uint8_t *)identity->previous,
-                identity->previous_count * GOSSIP_KEY_SIZE);
-    if (identity->has_former)
-        put_hex(ret_text, "former", identity->former, GOSSIP_SEED_SIZE);
+        put_previous(ret_text, identity);
 }
 
 static bool title_follows(struct typed *typed, const char *const titles[2], bool *ret_is_renewed)
@@ -414,16 +426,20 @@ static bool certificate_follows(struct typed *typed, const char *word,
            certificate_read(gossip_crypto_sodium(), &arena, bytes, size, ret_certificate);
 }
 
-static bool former_follows(struct typed *typed, struct gossip_identity *identity)
+/* Takes the last entry out of previous if it is the seed of the first. */
+static void find_former(struct gossip_identity *identity)
 {
+    const uint8_t *last = identity->previous[identity->previous_count - 1];
     uint8_t key[GOSSIP_KEY_SIZE];
     uint8_t secret[GOSSIP_SECRET_SIZE];
 
-    if (!key_follows(typed, "former", identity->former))
-        return false;
-    gossip_crypto_sodium()->key_pair(identity->former, key, secret);
+    gossip_crypto_sodium()->key_pair(last, key, secret);
     gossip_wipe(secret, sizeof(secret));
-    return memcmp(key, identity->previous[0], sizeof(key)) == 0;
+    identity->has_former = memcmp(key, identity->previous[0], sizeof(key)) == 0;
+    if (!identity->has_former)
+        return;
+    memcpy(identity->former, last, GOSSIP_SEED_SIZE);
+    identity->previous_count--;
 }
 
 /* Reads the lines of version 2. Each may be missing. */
@@ -438,10 +454,9 @@ static bool read_renewals(struct typed *typed, struct gossip_identity *identity)
                      &size))
         return false;
     identity->previous_count = size / GOSSIP_KEY_SIZE;
-    if (size % GOSSIP_KEY_SIZE != 0)
-        return false;
-    identity->has_former = is_next(*typed, "former");
-    return !identity->has_former || former_follows(typed, identity);
+    if (identity->previous_count > 1)
+        find_former(identity);
+    return size % GOSSIP_KEY_SIZE == 0;
 }
 
 int gossip_identity_from_text(const char *text, size_t size, struct gossip_identity **ret_identity,

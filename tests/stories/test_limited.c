@@ -361,9 +361,15 @@ static void test_former_seed_gives_a_thief_no_more(void **state)
         unsigned rights[2];
         bool is_kept;
     } cases[] = {
-        {{{0}, {0}}, {0, GOSSIP_RIGHT_ADMIT}, true}, {{{0}, {0}}, {GOSSIP_RIGHT_ADMIT, 0}, false},
-        {{{true, "a/"}, {true, "a/"}}, {0}, true},   {{{true, "a/"}, {0}}, {0}, true},
-        {{{true, "a/"}, {true, "b/"}}, {0}, false},  {{{0}, {true, ""}}, {0}, false},
+        {{{0}, {0}}, {0, GOSSIP_RIGHT_ADMIT}, true},
+        {{{0}, {0}}, {GOSSIP_RIGHT_ADMIT, 0}, false},
+        {{{0}, {0}}, {GOSSIP_RIGHT_EVICT, GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING}, false},
+        {{{0}, {0}}, {GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING, GOSSIP_RIGHT_EVICT}, true},
+
+        {{{true, "a/"}, {true, "a/"}}, {0}, true},
+        {{{true, "a/"}, {0}}, {0}, true},
+        {{{true, "a/"}, {true, "b/"}}, {0}, false},
+        {{{0}, {true, ""}}, {0}, false},
     };
     struct gossip_cluster *cluster;
 
@@ -383,11 +389,7 @@ static void test_former_seed_gives_a_thief_no_more(void **state)
         gossip_identity_to_text(keys[1], text);
         assert_int_equal(gossip_identity_from_text(text, strlen(text), &keys[2], NULL), GOSSIP_OK);
         assert_int_equal(identity_seed_of(keys[2], keys[0]->key) != NULL, cases[i].is_kept);
-        keys[1]->has_former = true;
-        keys[1]->former[0] ^= 1;
-        gossip_identity_to_text(keys[1], text);
-        assert_int_equal(gossip_identity_from_text(text, strlen(text), &keys[2], NULL),
-                         GOSSIP_ERR_INVALID);
+        assert_int_equal(keys[2]->previous_count, 1);
         for (size_t j = 0; j < 3; j++)
             gossip_identity_destroy(keys[j]);
     }
