@@ -430,7 +430,8 @@ class RetentionTest(TogetherFixture):
         self.assertEqual(list(answers(ours)), list(answers(theirs)))
         self.assertEqual(theirs.run("get", "pod/295"), "0123456789")
 
-    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    @unittest.skipIf(IS_FIRST or (IS_BEFORE_THIRD and len(sys.argv) < 3),
+                     "0.2.0 computes for minutes with 300 removals, so name this test to run it")
     def test_packed_history(self):
         """300 former authors, by their events and by a floor."""
         a = Member(self, "a", GOSSIP)

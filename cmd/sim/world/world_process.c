@@ -272,7 +272,8 @@ static size_t index_every(const struct world *world)
 /* Some processes store lists plain, as an earlier version does. */
 static size_t pack_least(const struct world *world)
 {
-    return world->options.pack_least == 0 || world->stats.starts % 5 == 4
+    return world->options.pack_least == 0 ||
+                   (world->options.pack_least < PACK_LEAST && world->stats.starts % 5 == 4)
                ? PACK_LEAST
                : world->options.pack_least;
 }
