@@ -467,6 +467,7 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
                          struct writer *report)
 {
     bool is_alive = member->state == GOSSIP_PEER_ALIVE;
+    bool is_sure = is_alive && member->missed == 0 && member->suspicion == SUSPICION_NONE;
     bool is_heard = is_alive || (absence_is_indirect(node, member) &&
                                  member->reported.informant != asker->number);
     unsigned flags = is_heard ? flags_of(node, member, asked) : 0;
@@ -478,7 +479,7 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
     if (!is_heard && !member->heard && member->reported.heard_ms == 0)
         write_varint(report, UINT32_MAX);
     else
-        write_varint(report, is_alive && member->missed == 0 ? 0 : age_ms / AGE_UNIT_MS + 2);
+        write_varint(report, is_sure ? 0 : age_ms / AGE_UNIT_MS + 2);
     if (is_heard)
         write_fixed(report, is_alive ? (uint8_t)member->boot_id : member->reported.boot, 1);
     if (flags & HAS_VERSION)
@@ -636,7 +637,8 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
     /* Newer word may be on its way. Remove nobody whom a neighbour still counts as heard. */
     if (node->reports.surveying_ms > node->now_ms)
         absence_end(node, member, absence_limit_ms(node, &member->certificate) / 4 * 3);
-    if (heard_ms > most(reported->heard_ms, member->heard_ms)) {
+    /* Word from before we lost the member does not show that it lives. */
+    if (heard_ms > most(reported->heard_ms, most(member->heard_ms, member->silent_ms))) {
         bool is_first = !absence_is_indirect(node, member);
 
         /* Word rests up to a round at each hop. A long way must not use up a short limit. */

@@ -423,6 +423,24 @@ static void word_of_an_old_node(struct story *story)
     story_end(story);
 }
 
+/* A patient node still reports on a dead one, with word from before the death. */
+static void word_of_a_patient_node(struct story *story)
+{
+    struct world *world = begin(story, 4, MESH, (struct world_options){0});
+
+    world_run(world, MINUTES(2));
+    await_moment(story);
+    peer_at(world, 1, 2)->rtt_ms = SECONDS(2);
+    world_gossip(world, 1)->node->peers.hearing.doubt = 200;
+    world_kill(world, 2, VIRTUAL_DAMAGE_NONE);
+    assert_true(world_run_until(world, has_lost_third, MINUTES(5)));
+    for (unsigned i = 0; i < 60; i++) {
+        world_run(world, SECONDS(1));
+        assert_false(gossip_peer_is_indirect(world_gossip(world, 0), peer_at(world, 0, 2)->number));
+    }
+    story_end(story);
+}
+
 static void quick_after_a_cut(struct story *story)
 {
     unsigned count = story->seed % 2 ? 7 : 12;
@@ -468,6 +486,7 @@ WITH_SEEDS(idle_behind_nats, 4)
 WITH_SEEDS(records_among_many, 2)
 WITH_SEEDS(certificates_are_pushed, 6)
 WITH_SEEDS(word_of_an_old_node, 8)
+WITH_SEEDS(word_of_a_patient_node, 20)
 WITH_SEEDS(quick_after_a_cut, 20)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
@@ -484,6 +503,7 @@ int main(int count, char **arguments)
         STORY_TEST(records_among_many),
         STORY_TEST(certificates_are_pushed),
         STORY_TEST(word_of_an_old_node),
+        STORY_TEST(word_of_a_patient_node),
         STORY_TEST(quick_after_a_cut),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
