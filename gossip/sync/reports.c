@@ -282,10 +282,11 @@ void reports_ask_first(struct gossip_node *node, uint32_t neighbour)
     node->reports.next = neighbour;
 }
 
-/* Whether a neighbour hears only us, and so can report on nobody. */
+/* Whether a neighbour hears only us, and so can report on nobody. Versions that cannot search for
+ * records do not tell when they gain a newcomer. */
 static bool is_leaf(const struct gossip_node *node, const struct peer *neighbour)
 {
-    return neighbour->spread.hears_only &&
+    return neighbour->searches && neighbour->spread.hears_only &&
            neighbour->spread.id_count ==
                (size_t)spread_hears(&neighbour->spread, node->identity->node);
 }
@@ -337,7 +338,14 @@ static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, 
         return error;
     node->reports.explored_ms = node->now_ms;
     explored = choose_explored(node, unknown);
-    return explored == NULL ? GOSSIP_OK : ask(node, explored, scope, hops);
+    if (explored == NULL)
+        return GOSSIP_OK;
+    error = ask(node, explored, scope, hops);
+    if (error < 0 || !explored->spread.hears_only || unknown->heard ||
+        spread_hears(&explored->spread, unknown->certificate.node))
+        return error;
+    /* We only guess the side of a far member. Each wrong guess on its way would cost a round. */
+    return ask(node, choose_explored(node, unknown), scope, hops);
 }
 
 int reports_want(struct gossip_node *node)

@@ -67,16 +67,20 @@ void spread_set_pruned(struct spread_peer *peer, uint32_t author, bool is_pruned
         peer->pruned[bit / 8] &= (uint8_t) ~(1U << bit % 8);
 }
 
-/* XOR over the ids of the peers that we do not hear: one number for the set. */
+/* XOR over the ids of the peers that we do not hear: one number for the set. If tell() lists the
+ * peers that we hear, a new one of these changes the number too. */
 static uint64_t unheard(const struct gossip_node *node)
 {
     uint64_t set = 0;
+    size_t heard = 0;
 
     for (size_t i = 0; i < node->peers.count; i++) {
         if (node->peers.items[i]->state != GOSSIP_PEER_ALIVE)
             set ^= get_fixed(node->peers.items[i]->certificate.node, 8);
+        else
+            heard++;
     }
-    return set;
+    return 2 * heard < node->peers.count ? set + heard : set;
 }
 
 /* A peer has told us whom it hears. A node that it does not hear may be gone: if we have not heard
