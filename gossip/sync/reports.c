@@ -645,8 +645,9 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
     /* Newer word may be on its way. Remove nobody whom a neighbour still counts as heard. */
     if (node->reports.surveying_ms > node->now_ms)
         absence_end(node, member, absence_limit_ms(node, &member->certificate) / 4 * 3);
-    /* Word from before we lost the member does not show that it lives. */
-    if (heard_ms > most(reported->heard_ms, most(member->heard_ms, member->silent_ms))) {
+    /* Word from before we lost the member counts only if somebody has vouched for it since. */
+    if (heard_ms > most(reported->heard_ms, member->heard_ms) &&
+        (heard_ms > member->silent_ms || member->vouched_ms != 0)) {
         bool is_first = !absence_is_indirect(node, member);
 
         /* Word rests up to a round at each hop. A long way must not use up a short limit. */
