@@ -187,8 +187,7 @@ static uint64_t vouched_until(const struct gossip_node *node, const struct peer 
 
 void suspicion_renew(struct gossip_node *node, struct peer *peer)
 {
-    if (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX &&
-        node->now_ms < vouched_until(node, peer))
+    if (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX)
         suspicion_confirm(node, peer);
     else
         peer->vouched_ms = 0;
