@@ -83,6 +83,12 @@ class Texts(unittest.TestCase):
         for block in re.findall(r"(?s)```python\n.*?```", read(ROOT / "README.md")):
             self.assertIn(block, read(ROOT / "docs/how-to/python.md"))
 
+    def test_the_size_in_the_readme_is_the_tested_one(self):
+        most, lossy = re.search(r"tested with (\d+) nodes.* with (\d+) at", read(ROOT / "README.md")).groups()
+        stories = read(ROOT / "tests/stories/test_sizes.c")
+        self.assertIn(f"asked == NULL ? {most} :", stories)
+        self.assertIn(f"AT_SIZES(calm_under_loss, {lossy})", stories)
+
     def test_hard_words_are_linked_at_their_first_use(self):
         for page in {*GUIDES, *ROOT.glob("docs/explanation/*")} - {ROOT / "docs/explanation/concepts.md"}:
             text = re.sub(r"(?m)^#.*|`[^`\n]*`", "", structure.without_code(read(page)))
