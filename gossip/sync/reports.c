@@ -9,6 +9,7 @@
 #include "gossip/members/revocations.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/liveness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/serve.h"
 #include "gossip/sync/spread.h"
@@ -24,6 +25,7 @@ enum {
     ROUND_MS = 60000,
     ABSENT_ROUND_MS = 30 * 60000,
     PRUNING_PERIODS = 4,
+    SURE_PERIODS = 30,
     SURVEY_MS = 20000, /* For so long the answers of a survey count. */
     UNANSWERED_MAX = 12,
     OLDEST = GOSSIP_VERSION_NUMBER(0, 1, 0),
@@ -468,6 +470,14 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
     return flags | IS_HEARD | (holdings->version != node->receipts.version ? HAS_VERSION : 0);
 }
 
+/* An idle node asks few of its peers, and the warning of a death may have been lost. */
+static bool is_stale(const struct gossip_node *node, const struct peer *member)
+{
+    return member->state == GOSSIP_PEER_ALIVE &&
+           node->now_ms - member->heard_ms > node_periods(node, SURE_PERIODS) &&
+           !liveness_leaves_to_gateway(node, member);
+}
+
 /* Of a member that nobody hears, only the age is told. What the asker has told us itself is not
  * told back. */
 static void write_member(const struct gossip_node *node, const struct peer *asker,
@@ -482,6 +492,10 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
     uint64_t age_ms =
         is_heard && !is_alive ? node->now_ms - member->reported.heard_ms : absence_ms(node, member);
 
+    if (is_stale(node, member)) {
+        is_sure = false;
+        age_ms = node->now_ms - member->heard_ms;
+    }
     write_fixed(report, flags, 1);
     /* A node that has only just learnt of a member has not heard it. */
     if (!is_heard && !member->heard && member->reported.heard_ms == 0)
@@ -505,6 +519,8 @@ static int refresh(struct gossip_node *node, const struct peer *asker, struct pe
     struct peer *informant = informant_of(node, member);
     uint64_t pause_ms = asked->hops > 0 ? member->rtt_ms + 1 : node->options.period_ms;
 
+    if (is_stale(node, member) && member->exchange == EXCHANGE_NONE)
+        peer_want_exchange(&node->peers, member);
     if (!is_in_doubt(node, member))
         return GOSSIP_OK;
     if (member->state != GOSSIP_PEER_ALIVE)

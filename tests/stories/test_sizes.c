@@ -441,6 +441,24 @@ static void word_of_a_patient_node(struct story *story)
     story_end(story);
 }
 
+/* In a large cluster a node that has missed the warning may not ask the dead one for minutes. */
+static void word_of_an_unaware_node(struct story *story)
+{
+    struct world *world = begin(story, 3, LINE, (struct world_options){0});
+    struct gossip_node *asker = world_gossip(world, 0)->node;
+    uint64_t heard_ms;
+
+    world_run(world, MINUTES(10));
+    world_kill(world, 2, VIRTUAL_DAMAGE_NONE);
+    peer_at(world, 1, 2)->heard_ms -= MINUTES(3);
+    heard_ms = peer_at(world, 0, 2)->reported.heard_ms;
+    assert_int_not_equal(heard_ms, 0);
+    asker->reports.due_ms = asker->reports.round_ms = 1;
+    world_run(world, SECONDS(25));
+    assert_int_equal(peer_at(world, 0, 2)->reported.heard_ms, heard_ms);
+    story_end(story);
+}
+
 static void quick_after_a_cut(struct story *story)
 {
     unsigned count = story->seed % 2 ? 7 : 12;
@@ -487,6 +505,7 @@ WITH_SEEDS(records_among_many, 2)
 WITH_SEEDS(certificates_are_pushed, 6)
 WITH_SEEDS(word_of_an_old_node, 8)
 WITH_SEEDS(word_of_a_patient_node, 20)
+WITH_SEEDS(word_of_an_unaware_node, 8)
 WITH_SEEDS(quick_after_a_cut, 20)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
@@ -504,6 +523,7 @@ int main(int count, char **arguments)
         STORY_TEST(certificates_are_pushed),
         STORY_TEST(word_of_an_old_node),
         STORY_TEST(word_of_a_patient_node),
+        STORY_TEST(word_of_an_unaware_node),
         STORY_TEST(quick_after_a_cut),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
