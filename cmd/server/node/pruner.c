@@ -10,7 +10,7 @@ enum {
      * for a slice in each. */
     PAUSE_MS = 2,
     /* Values that one slice keeps: as many as writers have earned, between these. */
-    BUSY_VALUES = 128,
+    BUSY_VALUES = 64,
     IDLE_VALUES = 512,
     BUSY_MS = 1000,
     DEBT_MAX = 8192,
