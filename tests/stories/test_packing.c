@@ -496,6 +496,9 @@ static void test_same_campaigns(void **state)
             action->is_dropped =
                 action->kind >= ACTION_CRASH_AT && action->kind <= ACTION_SLOW_DISK;
             action->damage = VIRTUAL_DAMAGE_NONE;
+            /* A full batch is a size limit too: it ends at another event if contexts are packed. */
+            if (action->kind == ACTION_PUBLISH && action->number > 0)
+                action->size = least(action->size, GOSSIP_BATCH_BYTES / 2 / action->number);
         }
         for (size_t i = 0; i < 2; i++) {
             campaign_run(&plan, NULL, NULL, &results[i]);
