@@ -118,9 +118,8 @@ class RenewTest(MembersFixture):
 
     def test_inviter_is_behind(self):
         self.add("b")
-        self.down("b")
+        self.do("b", "publish", "first", "--received-by", "1")
         self.down("a")
-        self.up("b", "--alone-after", "1ms")
         self.do("b", "publish", "only here")
         self.down("b")
         self.up("a")
@@ -128,7 +127,22 @@ class RenewTest(MembersFixture):
                    err="lacks events")
         self.do("b", "renew", "node", "--cluster", self.key)
         self.up("b")
-        self.all_have("ab", ["only here"])
+        self.all_have("ab", ["first", "only here"])
+
+    def test_node_has_written_alone(self):
+        """Nobody has told it whether its store was set back, so that event may be a fork."""
+        self.add("b")
+        self.down("b")
+        self.down("a")
+        self.up("b", "--alone-after", "1ms")
+        self.do("b", "publish", "only here")
+        self.down("b")
+        self.check(self.call("b", "renew", "node", "--cluster", self.key), NO, err="written alone")
+        self.up("a")
+        self.up("b")
+        self.do("b", "publish", "as advised")
+        self.renew_b("--cluster", self.key)
+        self.all_have("ab", ["only here", "as advised"])
 
     def test_inviter_lacks_a_member(self):
         """An eviction of the old key there would make an orphan of c."""
