@@ -1,15 +1,13 @@
 #include "gossip/floors/prune.h"
 
-#include <string.h>
-
 #include "gossip/floors/raise.h"
 #include "gossip/history/coverage.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
-#include "gossip/publish/branch_fetch.h"
 #include "gossip/state/museum.h"
-#include "gossip/state/outbox.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
 
 enum {
     /* A slice ends at any of these, or when raise_is_full(). */
@@ -205,23 +203,32 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
     return error < 0 ? error : GOSSIP_KEPT_NOTHING;
 }
 
-/* While all members are absent, a limit lets own puts with a ttl go; one that is still a value
- * stays below the floor. So does what the node has written by itself between them: an expiry, or
- * the start of an epoch. Not at a limited member. */
-static bool may_lose(const struct slice *slice, struct gossip_dot dot, const struct frame *frame)
+/* A limit lets one kind of only copy go: an own put that was to expire and is replaced, while all
+ * members are absent. Not at a limited member. Returns an enum gossip_kept. */
+static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const struct frame *frame)
 {
-    const struct gossip_node *node = slice->node;
-    const uint8_t *original;
+    struct gossip_node *node = slice->node;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    const uint8_t *bytes;
+    size_t size;
+    int result;
 
+    if ((slice->flags & PRUNE_FORCED) == 0 || node->keys == NULL || node->peers.count == 0 ||
+        node->identity->certificate.limit.is_set ||
+        !members_is_self(node, node->authors.items[dot.author]->stored.key) ||
+        frame_ttl_ms(frame) == 0 || !payload_find(frame, &bytes, &size) ||
+        !frame_copy_key(frame, key))
+        return GOSSIP_KEPT_ONLY_COPY;
     for (size_t i = 0; i < node->peers.count; i++) {
         if (holdings_is_present(node, node->peers.items[i]))
-            return false;
+            return GOSSIP_KEPT_ONLY_COPY;
     }
-    return (slice->flags & PRUNE_FORCED) != 0 && node->peers.count > 0 &&
-           !node->identity->certificate.limit.is_set &&
-           members_is_self(node, node->authors.items[dot.author]->stored.key) &&
-           (frame_ttl_ms(frame) != 0 || frame->kind == GOSSIP_EVENT_EPOCH_OPEN ||
-            (frame->kind == GOSSIP_EVENT_CONTEXT && !supersedes_find(frame, &original)));
+    result = key_index_prepare(node);
+    if (result >= 0)
+        result = siblings_count_with(node, key, dot);
+    if (result < 0 && result != GOSSIP_ERR_DAMAGED)
+        return result == GOSSIP_ERR_INDEXING ? GOSSIP_KEPT_BUSY : result;
+    return result == 0 ? GOSSIP_KEPT_NOTHING : GOSSIP_KEPT_ONLY_COPY;
 }
 
 /* Returns why an event stays; GOSSIP_KEPT_NOTHING if it goes. */
@@ -246,8 +253,7 @@ static int judge(struct slice *slice, const struct gossip_event_record *event,
     if (gossip_vclock_covers_dot(&slice->allowed, event->author, event->seq))
         return GOSSIP_KEPT_NOTHING;
     kept = ask_members(slice, dot);
-    return kept == GOSSIP_KEPT_ONLY_COPY && may_lose(slice, dot, frame) ? GOSSIP_KEPT_NOTHING
-                                                                        : kept;
+    return kept == GOSSIP_KEPT_ONLY_COPY ? judge_only_copy(slice, dot, frame) : kept;
 }
 
 static int add_event(struct slice *slice, const struct gossip_event_record *event,
@@ -317,31 +323,6 @@ static uint64_t floor_in(const struct slice *slice, uint32_t author)
     return floor > 0 ? floor : slice->node->authors.items[author]->stored.floor;
 }
 
-/* Whether the key of an author with a cut may still write our events behind it again. Below its
- * own floor, it could verify no branch that a member brings later. */
-static bool awaits_copies(struct gossip_node *node, const struct author *author)
-{
-    bool is_own = memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
-    uint32_t owner = peers_find_key(&node->peers, author->stored.key);
-    const struct peer *peer;
-    bool has_asked = false;
-
-    if (author->proof == NULL)
-        return false;
-    for (uint32_t i = 0; is_own && i < node->peers.count; i++) {
-        peer = node->peers.items[i];
-        if (branch_fetches_are_over(node, i))
-            has_asked = true;
-        else if (holdings_is_present(node, peer) && !absence_is_indirect(node, peer))
-            return true;
-    }
-    if (owner == NO_PEER)
-        return is_own && !has_asked;
-    peer = node->peers.items[owner];
-    return holdings_takes_part(peer) && ((peer->holdings.flags & RECEIPT_HAS_BRANCHES) == 0 ||
-                                         peer->holdings.cuts != cuts_sum(node));
-}
-
 /* Out of order, the rules keep as many events as they would, though not the newest. 1 or 0. */
 static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *frame)
 {
@@ -355,9 +336,8 @@ static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *
     return is_old_enough(slice, delivery, frame_time_ms(frame));
 }
 
-/* Takes an author's oldest event, if it may go and its causes are gone: 1 or 0. It must be behind
- * a cut, or must not. */
-static int take_oldest(struct slice *slice, uint32_t author, bool is_contested)
+/* Takes an author's oldest event, if it may go and its causes are gone: 1 or 0. */
+static int take_oldest(struct slice *slice, uint32_t author)
 {
     struct gossip_node *node = slice->node;
     struct floor_marks *marks = &slice->raise.commit.marks;
@@ -369,11 +349,9 @@ static int take_oldest(struct slice *slice, uint32_t author, bool is_contested)
     int result;
 
     if (seq > node->authors.items[author]->stored.have ||
-        author_is_contested(node->authors.items[author], seq) != is_contested ||
-        (is_contested && awaits_copies(node, node->authors.items[author])))
+        author_is_contested(node->authors.items[author], seq))
         return 0;
-    result =
-        is_contested ? GOSSIP_KEPT_NOTHING : ask_members(slice, (struct gossip_dot){author, seq});
+    result = ask_members(slice, (struct gossip_dot){author, seq});
     if (result != GOSSIP_KEPT_NOTHING)
         return result < 0 ? result : 0;
     slice->events_max = SLICE_EVENTS;
@@ -404,9 +382,8 @@ static int take_oldest(struct slice *slice, uint32_t author, bool is_contested)
 }
 
 /* After a partition, two full nodes each hold the other's events behind their own, which only they
- * have. Neither could make room for the other by pruning in the order of delivery. Returns kept if
- * nothing goes. */
-static int pass_behind(struct slice *slice, int kept, bool is_contested)
+ * have. Neither could make room for the other by pruning in the order of delivery. */
+static int pass_behind(struct slice *slice)
 {
     int result = 0;
 
@@ -416,10 +393,10 @@ static int pass_behind(struct slice *slice, int kept, bool is_contested)
         slice->stored += slice->node->authors.items[i]->stored.have - floor_in(slice, i);
     for (uint32_t i = 0; i < slice->node->authors.count && result >= 0; i++) {
         for (result = 1; result > 0 && !raise_is_full(&slice->raise);)
-            result = take_oldest(slice, i, is_contested);
+            result = take_oldest(slice, i);
     }
     if (result < 0 || slice->pruned->events == 0)
-        return result < 0 ? result : kept;
+        return result < 0 ? result : GOSSIP_KEPT_ONLY_COPY;
     slice->raise.commit.marks.skips++;
     return GOSSIP_KEPT_FOR_NOW;
 }
@@ -438,17 +415,15 @@ static int run(struct slice *slice)
     int kept = GOSSIP_KEPT_FOR_NOW;
     int error;
 
-    if ((slice->flags & PRUNE_CONTESTED) != 0 && slice->node->stats.contested > 0)
-        kept = pass_behind(slice, kept, true);
     /* Most calls end at the first event, so they read few. */
-    for (size_t count = slice->pruned->events > 0 ? SLICE_EVENTS : 1;
+    for (size_t count = 1;
          count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
          slice->events.record_bytes < SLICE_BYTES && !raise_is_full(&slice->raise);
          count *= 2)
         kept = pass_some(slice, count);
     if (kept == GOSSIP_KEPT_ONLY_COPY && slice->pruned->events == 0 &&
         (slice->flags & (PRUNE_FORCED | PRUNE_JAMMED)) != 0)
-        kept = pass_behind(slice, kept, false);
+        kept = pass_behind(slice);
     if (kept < 0)
         return kept;
     if (slice->pruned->events == 0) {

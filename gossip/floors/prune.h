@@ -8,12 +8,11 @@
 #include "gossip/state/state.h"
 
 enum prune_flag {
-    PRUNE_FORCED = 1,     /* By a limit: only the last copy of an event stays. */
-    PRUNE_IMPATIENT = 2,  /* Also while a peer takes the floor. */
-    PRUNE_THINNING = 4,   /* See struct raise. key_index_prepare() must have succeeded. */
-    PRUNE_URGENT = 8,     /* See struct floor_commit. */
-    PRUNE_JAMMED = 16,    /* The disk is full: members that are jammed too hold nothing back. */
-    PRUNE_CONTESTED = 32, /* Events behind cuts go first, if nobody needs them. */
+    PRUNE_FORCED = 1,    /* By a limit: only the last copy of an event stays. */
+    PRUNE_IMPATIENT = 2, /* Also while a peer takes the floor. */
+    PRUNE_THINNING = 4,  /* See struct raise. key_index_prepare() must have succeeded. */
+    PRUNE_URGENT = 8,    /* See struct floor_commit. */
+    PRUNE_JAMMED = 16,   /* The disk is full: members that are jammed too hold nothing back. */
 };
 
 /* The room that an event of this size takes in the store, about. */

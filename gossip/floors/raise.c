@@ -183,8 +183,6 @@ int raise_over(struct gossip_node *node, struct raise *raise,
         error = count_old_floor(node, raise, event->author);
     if (error >= 0)
         error = count_seal(node, raise, event);
-    if (author_is_contested(node->authors.items[event->author], event->seq))
-        return error;
     if (error >= 0 && supersedes_find(frame, &bytes))
         error = keep(node, raise, "", event);
     if (error < 0 || !frame_copy_key(frame, replacer.key))

@@ -184,6 +184,13 @@ int floor_export_work(struct gossip *gossip, const struct take *take)
         return 0;
     if (state->archive != NULL) {
         result = write_slice(gossip);
+        /* Only the floor ends a jam, so an export that does not fit must not hold it up. */
+        if (state->refused == GOSSIP_ERR_FULL && take->is_forced && room_may_skip_export(gossip) &&
+            !may_drop_values(node, take)) {
+            floor_export_end(gossip);
+            *state = (struct floor_export){.until = node->delivery, .is_done = true};
+            return 1;
+        }
         return result < 0 ? result : 1;
     }
     if (state->query.kind != 0) {
@@ -199,7 +206,7 @@ int floor_export_work(struct gossip *gossip, const struct take *take)
     if (result == 0 && last_gone > 0)
         result = is_retained(gossip, take, last_gone);
     if (result > 0)
-        result = room_has_export(gossip, take->is_forced);
+        result = room_has_export(gossip);
     if (result <= 0)
         return result;
     result = begin(gossip);

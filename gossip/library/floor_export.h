@@ -11,7 +11,7 @@ struct floor_export {
     struct gossip_export *archive; /* NULL: none is being written. */
     uint64_t until;                /* The last export has the deliveries up to here. */
     uint64_t events;               /* So many. */
-    bool is_done;                  /* It is whole. */
+    bool is_done;                  /* It is whole, or a jam does without it. */
     int refused;        /* The saver's error, when floor_export_work() has returned one. */
     struct query query; /* The next values to look at. Kind 0: there are none. */
 };

@@ -198,15 +198,21 @@ void room_note_freed(struct gossip *gossip)
     gossip->retry_ms = 0;
 }
 
-int room_has_export(struct gossip *gossip, bool is_forced)
+bool room_may_skip_export(const struct gossip *gossip)
 {
     const struct gossip_retention *retention = gossip->options.retention;
+
+    return gossip->options.store_max == 0 && retention != NULL && retention->keep_ms == 0 &&
+           gossip->room.jammed_ms > gossip->node->now_ms;
+}
+
+int room_has_export(struct gossip *gossip)
+{
     struct gossip_usage usage;
     int error;
 
     if (gossip->options.store_max == 0)
-        return !is_forced || retention == NULL || retention->keep_ms > 0 ||
-               gossip->room.jammed_ms <= gossip->node->now_ms;
+        return 1;
     measure_others(gossip);
     error = table_of(gossip)->ops->measure(table_of(gossip), &usage);
     if (error < 0)
@@ -275,9 +281,7 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
 
     if (room->is_jammed && !is_at_limit(gossip) && !room->is_limited)
         flags |= PRUNE_JAMMED;
-    if ((flags & PRUNE_FORCED) != 0 && lacks_room(gossip))
-        flags |= PRUNE_CONTESTED;
-    room->is_forcing = (flags & (PRUNE_FORCED | PRUNE_JAMMED)) != 0;
+    room->is_forcing = (flags & PRUNE_FORCED) != 0;
     error = prune_slice(gossip->node, retention, flags, wall_ms, pruned);
     is_held_up = error >= 0 && pruned->events == 0 && (gossip->read_only || room->is_full) &&
                  !room_is_awaited(gossip) && pruned->kept != GOSSIP_KEPT_BUSY &&

@@ -19,7 +19,7 @@ struct room {
     bool is_urgent;    /* The batch has a removal of a member. */
     bool is_due;       /* room_work() has something to look at. */
     bool is_shrinking;
-    bool is_forcing;   /* The limit prunes right now, or a jammed node does. */
+    bool is_forcing;   /* The limit prunes right now. */
     uint64_t retry_ms; /* Shrinking has found no room: do not try before then. */
     uint64_t commits;  /* At the last look. */
 
@@ -78,9 +78,11 @@ uint64_t room_deadline_ms(const struct gossip *gossip);
 int room_prune(struct gossip *gossip, const struct gossip_retention *retention, unsigned flags,
                struct gossip_pruned *pruned);
 
-/* Whether an export of all events leaves enough of store_max: 1 or 0. A node that keeps events by
- * number or size has no room for one either if a jam has forced the floor. */
-int room_has_export(struct gossip *gossip, bool is_forced);
+/* Whether an export of all events leaves enough of store_max: 1 or 0. */
+int room_has_export(struct gossip *gossip);
+
+/* Whether the node was jammed lately, and keeps events only by number or size. */
+bool room_may_skip_export(const struct gossip *gossip);
 
 /* Does a slice of work, right after a batch. DAMAGED, IO, NOMEM. */
 bool room_has_work(const struct gossip *gossip);

@@ -358,24 +358,3 @@ void branch_fetches_repeat(struct reissue *reissue)
     for (size_t i = 0; i < reissue->fetch_count; i++)
         reissue->fetches[i].cut = 0;
 }
-
-bool branch_fetches_are_over(struct gossip_node *node, uint32_t peer)
-{
-    struct reissue *reissue = &node->reissue;
-    bool has_forked = false;
-
-    for (uint32_t i = 0; i < node->authors.count; i++) {
-        const struct author *author = node->authors.items[i];
-        const struct branch_fetch *fetch;
-
-        if (!is_forked_own(node, author))
-            continue;
-        has_forked = true;
-        fetch = find_fetch(reissue, i, peer);
-        if (author->stored.cut > author->stored.floor &&
-            (fetch == NULL || fetch->stage != BRANCH_DONE || !fetch->is_settled ||
-             fetch->cut != author->stored.cut))
-            return false;
-    }
-    return has_forked && !reissue->is_due && !reissue->is_full && reissue->waiting_count == 0;
-}

@@ -18,8 +18,4 @@ int branch_fetches_go_on(struct gossip_node *node);
 /* Lets branch_fetches_begin() fetch all branches again. */
 void branch_fetches_repeat(struct reissue *reissue);
 
-/* Whether the node has written again all that it ever will of its own branches, and of those at
- * this peer. */
-bool branch_fetches_are_over(struct gossip_node *node, uint32_t peer);
-
 #endif

@@ -8,7 +8,6 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
-#include "gossip/publish/branch_fetch.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/gap.h"
@@ -126,12 +125,6 @@ static bool take_poll(struct gossip_node *node)
     return true;
 }
 
-static bool lacks_room(const struct gossip_node *node)
-{
-    return node->space.has_reserve &&
-           (node->space.is_read_only || node->space.is_at_limit || node->space.lacks_floor);
-}
-
 /* Why to ask peer for a receipt now; NULL: there is no reason. */
 static const char *why_ask(struct gossip_node *node, const struct peer *peer, bool is_long_ago)
 {
@@ -139,8 +132,6 @@ static const char *why_ask(struct gossip_node *node, const struct peer *peer, bo
 
     if (needs_flags(node, peer) || needs_version(node, holdings, is_long_ago))
         return "we do not know what it can do";
-    if (lacks_room(node) && node->stats.contested > 0)
-        return "it may no longer need what is behind a cut";
     if (audit_concerns(node, peer)) {
         if (is_in_doubt(node, holdings) ||
             (holdings->has_receipt && holdings->cuts != cuts_sum(node)))
@@ -184,7 +175,7 @@ static uint64_t own_revision(const struct gossip_node *node)
            (get_fixed(file, 4) ^ get_fixed(file + 4, 4));
 }
 
-static unsigned own_flags(struct gossip_node *node, uint32_t asker)
+static unsigned own_flags(const struct gossip_node *node)
 {
     if (!node_keeps_events(node))
         return RECEIPT_TAKES_FLOORS;
@@ -193,7 +184,6 @@ static unsigned own_flags(struct gossip_node *node, uint32_t asker)
            (node->floor.exists ? RECEIPT_HAS_FLOOR : 0) | RECEIPT_SHARES_LINKS |
            (node->floor.marks.is_forced ? RECEIPT_IS_FORCED : 0) |
            (node->space.is_jammed ? RECEIPT_IS_JAMMED : 0) |
-           (branch_fetches_are_over(node, asker) ? RECEIPT_HAS_BRANCHES : 0) |
            (audit_is_needed(node) ? RECEIPT_TAKES_VALUES : 0);
 }
 
@@ -233,7 +223,7 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     node->peers.items[peer]->holdings.asking.has_asked = true;
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
     write_varint(&receipt,
-                 own_flags(node, peer) | (uint64_t)node->receipts.version << RECEIPT_VERSION_SHIFT);
+                 own_flags(node) | (uint64_t)node->receipts.version << RECEIPT_VERSION_SHIFT);
     write_varint(&receipt, own_revision(node));
     write_fixed(&receipt, cuts_sum(node), 8);
     while (message.offset < message.size) {
@@ -260,7 +250,9 @@ static int note_pruned(struct gossip_node *node, struct peer *peer,
     const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
     uint64_t seq;
 
-    if (author == NULL || !lacks_room(node) || entry->have <= author_have(author))
+    if (author == NULL || !node->space.has_reserve ||
+        !(node->space.is_read_only || node->space.is_at_limit || node->space.lacks_floor) ||
+        entry->have <= author_have(author))
         return GOSSIP_OK;
     seq = author_have(author);
     if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0 &&

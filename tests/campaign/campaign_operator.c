@@ -143,7 +143,19 @@ void operator_repeat(struct campaign *campaign)
 
 /* ---- Steps. ---- */
 
-/* Only values can be too large for a limit. The node says so. The limit is raised at most once. */
+static bool holds_contested(struct gossip *gossip)
+{
+    struct gossip_author author;
+
+    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
+        if (author.cut != 0 && gossip->node->authors.items[i]->stored.have >= author.cut)
+            return true;
+    }
+    return false;
+}
+
+/* Two things can be too large for a limit: values, and events behind a cut, which are never pruned.
+ * The node says so. The limit is raised at most once. */
 static bool raise_limit(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
@@ -153,7 +165,8 @@ static bool raise_limit(struct campaign *campaign, unsigned node)
     if (campaign->plan->options.store_max == 0 || campaign->coverage.steps[STEP_RAISE_LIMIT] > 0 ||
         gossip_room(world_gossip(world, node), &room) < 0 ||
         gossip_floor(world_gossip(world, node), &floor) < 0 ||
-        !(floor.gap == GOSSIP_GAP_UNSAVED || room.is_full) || room.values <= room.values_most)
+        !(floor.gap == GOSSIP_GAP_UNSAVED || room.is_full) ||
+        !(room.values > room.values_most || holds_contested(world_gossip(world, node))))
         return false;
     world_raise_limit(world, 4);
     for (unsigned i = 0; i < world->count; i++) {

@@ -146,6 +146,28 @@ static void ignore_reader(struct world *world)
     prune(world);
 }
 
+static void ignore_count_in_a_jam(struct world *world)
+{
+    world_gossip(world, 0)->room.is_jammed = true;
+    ignore_count(world);
+}
+
+/* Only a limit may drop a replaced put with a ttl. */
+static void prune_only_copy_in_a_jam(struct world *world)
+{
+    struct gossip_publication put = story_put_of("brief", NULL);
+
+    put.ttl_ms = STORY_HOUR_MS;
+    world_isolate(world, 0);
+    for (unsigned i = 0; i < 2; i++)
+        assert_int_equal(world_tell_with(world, 0, &put), GOSSIP_OK);
+    world_run(world, 2 * ABSENT);
+    believe_all(world);
+    world_gossip(world, 0)->room.is_jammed = true;
+    world_prune(world, 0, &(struct gossip_retention){.size = sizeof(nothing), .keep_events = 1},
+                &(struct gossip_pruned){0});
+}
+
 /* Tells the checker that the floor of n1 covers all that writer has written. */
 static void tell_floor(struct world *world, unsigned writer, int result, bool is_durable)
 {
@@ -249,6 +271,8 @@ static void test_crimes(void **state)
         {ignore_count, INVARIANT_RETENTION, "its retention keeps"},
         {ignore_keep_from, INVARIANT_RETENTION, "its reader"},
         {ignore_reader, INVARIANT_RETENTION, "its reader"},
+        {prune_only_copy_in_a_jam, INVARIANT_RETENTION, "no other member has"},
+        {ignore_count_in_a_jam, INVARIANT_RETENTION, "its retention keeps"},
         {leave_cause_above, INVARIANT_RETENTION, "a cause of it above"},
         {skip_sync, INVARIANT_DURABLE, "a crash could undo"},
         {lose_floor, INVARIANT_DURABLE, "another floor than it has saved"},

@@ -484,28 +484,19 @@ static void other_files_count_against_the_limit(struct story *story)
 
     others = MIB;
     usage.used = (USABLE - STEP) / 2;
-    assert_int_equal(room_has_export(gossip, false), 1);
+    assert_int_equal(room_has_export(gossip), 1);
     assert_int_equal(store_limit, LIMIT - MIB);
     usage.free = 1;
-    assert_int_equal(room_has_export(gossip, false), 0);
+    assert_int_equal(room_has_export(gossip), 0);
     usage.free = 0;
     others = LIMIT / 2 - usage.used;
-    assert_int_equal(room_has_export(gossip, false), 1);
+    assert_int_equal(room_has_export(gossip), 1);
     others++;
-    assert_int_equal(room_has_export(gossip, false), 0);
+    assert_int_equal(room_has_export(gossip), 0);
     others = 2 * (uint64_t)LIMIT;
     pass(story->world, gossip, STORY_SECOND_MS);
     assert_int_equal(room_work(gossip), GOSSIP_OK);
     assert_int_equal(store_limit, 1); /* 0 would be no limit. */
-
-    /* Without a limit, only a jam does without the export. */
-    gossip->options.store_max = 0;
-    for (unsigned why = 0; why < 5; why++) {
-        gossip->retention.keep_ms = why == 1;
-        gossip->options.retention = why == 2 ? NULL : &gossip->retention;
-        gossip->room.jammed_ms = gossip->node->now_ms + (why != 3);
-        assert_int_equal(room_has_export(gossip, why != 4), why != 0);
-    }
     story_end(story);
 }
 GUARD(other_files_count_against_the_limit, WORLD_SQLITE)
@@ -764,6 +755,22 @@ static void floor_waits_for_its_export(struct story *story)
     gossip->node->floor.stage = FLOOR_FILLING;
     put(gossip, "c", 0);
     assert_int_equal(save_before(gossip, &take), 1);
+
+    /* A jam does without the export only if that has found no room. */
+    enum { JAM, FITS, BROKEN, BY_TIME, KEEPS_ALL, LONG_AGO, NOT_FORCED, CASES };
+    gossip->options.store_max = 0;
+    for (unsigned why = 0; why < CASES; why++) {
+        floor_export_end(gossip);
+        saver.write_error = why == BROKEN ? GOSSIP_ERR_IO : GOSSIP_ERR_FULL;
+        if (why == FITS)
+            saver.write_error = GOSSIP_OK;
+        retention.keep_ms = why == BY_TIME;
+        gossip->options.retention = why == KEEPS_ALL ? NULL : &retention;
+        gossip->room.jammed_ms = gossip->node->now_ms + (why != LONG_AGO);
+        take.is_forced = why != NOT_FORCED;
+        assert_int_equal(save_before(gossip, &take), why > FITS ? saver.write_error : why == FITS);
+    }
+    floor_export_end(gossip);
     gossip_vclock_clear(&take.floors);
     story_end(story);
 }
@@ -804,6 +811,14 @@ static void floor_over_a_cut_names_values(struct story *story)
         assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_VALUE_DROPPED), rows[i].named);
         floor_export_end(gossip);
     }
+
+    /* Not even a jam drops values without an export. */
+    take.is_forced = true;
+    gossip->room.jammed_ms = UINT64_MAX;
+    saver.write_error = GOSSIP_ERR_FULL;
+    assert_int_equal(save_before(gossip, &take), GOSSIP_ERR_FULL);
+    floor_export_end(gossip);
+    saver.write_error = GOSSIP_OK;
 
     /* The same for kept values. One that the floor does not cover stays. */
     assert_int_equal(prune_with(gossip, keep_none), 3);

@@ -186,32 +186,40 @@ static void full_disks_wait_for_others(struct story *story)
 }
 ROOM_STORY(full_disks_wait_for_others)
 
-/* Each node holds a branch of n1, and the copies of both. The values fit only without the branch.
- */
-static void contested_events_make_room(struct story *story)
+/* n1 knows of its fork, and fills up. Only n3, which is absent, has the end of the other branch. */
+static void branch_of_an_absent_member_is_written_again(struct story *story)
 {
-    struct world *world = begin(story, 2, 4 * MIB);
+    struct world *world = begin(story, 3, 4 * MIB);
+    char key[] = "0";
 
     story_tells(world, 0, "before the fork");
     story_meet(world);
     story_back_up(world, 0);
-    write_events(world, 30 * LARGE);
+    story_tells(world, 0, "at both");
     story_meet(world);
+    world_stop(world, 1);
+    story_puts(world, 0, "rare");
+    story_await(world, 2, 0, 3);
+    world_stop(world, 2);
     story_set_back(world, 0);
     write_events(world, 30 * LARGE);
+    world_start(world, 1);
     story_settle(world);
-    assert_true(story_stats(world, 1).contested > 0);
-    write_values(world, 27);
-    for (unsigned i = 0; i < 2; i++) {
+    world_run(world, 2 * ABSENT);
+    for (; try_write(world, 0, key, 0) == GOSSIP_OK; key[0]++)
+        assert_true(key[0] < 'z');
+    world_raise_limit(world, 4);
+    for (unsigned i = 0; i < 3; i++) {
         world_stop(world, i);
         world_start(world, i);
-        assert_int_equal(gossip_verify(world_gossip(world, i), NULL, NULL, NULL), GOSSIP_OK);
     }
+    world_run(world, 5 * STORY_MINUTE_MS);
+    assert_string_equal(story_values(world, 1), "rare");
     end_in_step(story);
 }
-ROOM_STORY(contested_events_make_room)
+ROOM_STORY(branch_of_an_absent_member_is_written_again)
 
-/* n1 has forked and is off. Its branch stays at n2, as long as n1 may come back for it. */
+/* n1 has forked and is off. Its branch stays at n2, also after an eviction. */
 static void contested_events_wait_for_their_author(struct story *story)
 {
     struct world *world = begin(story, 3, 4 * MIB);
@@ -234,15 +242,15 @@ static void contested_events_wait_for_their_author(struct story *story)
         assert_true(key[0] < 'z');
     assert_true(world_evict_by(world, 0, 2));
     world_run(world, STORY_MINUTE_MS);
-    assert_int_equal(try_write(world, 1, key, 0), GOSSIP_OK);
-    story_meet(world);
+    assert_int_equal(try_write(world, 1, key, 0), GOSSIP_ERR_FULL);
+    assert_true(story_stats(world, 1).contested >= 80);
     story_end(story);
 }
 ROOM_STORY(contested_events_wait_for_their_author)
 
 static void hot_key_fills_no_lone_node(struct story *story)
 {
-    enum { RENEWED, MEMBER_PRESENT, NO_TTL, OTHER_EVENT, CASES };
+    enum { RENEWED, MEMBER_PRESENT, NO_TTL, NOT_REPLACED, CASES };
 
     for (unsigned why = 0; why < CASES; why++) {
         struct world *world = begin(story, 2, 4 * MIB);
@@ -250,9 +258,8 @@ static void hot_key_fills_no_lone_node(struct story *story)
 
         world_stop(world, 1);
         world_run(world, why == MEMBER_PRESENT ? STORY_MINUTE_MS : 2 * ABSENT);
-        assert_int_equal(try_write(world, 0, "cold", why == OTHER_EVENT ? 0 : ABSENT), GOSSIP_OK);
-        assert_int_equal(try_write(world, 0, "brief", STORY_SECOND_MS), GOSSIP_OK);
-        world_run(world, STORY_MINUTE_MS);
+        if (why == NOT_REPLACED)
+            assert_int_equal(try_write(world, 0, "cold", ABSENT), GOSSIP_OK);
         for (unsigned i = 0; i < 3 * MIB / LARGE && error == GOSSIP_OK; i++)
             error = try_write(world, 0, "hot", why == NO_TTL ? 0 : ABSENT);
         assert_int_equal(error, why == RENEWED ? GOSSIP_OK : GOSSIP_ERR_FULL);
@@ -424,7 +431,7 @@ int main(void)
         STORY_TEST(full_disks_exchange),
         STORY_TEST(full_disks_in_a_line),
         STORY_TEST(full_disks_wait_for_others),
-        STORY_TEST(contested_events_make_room),
+        STORY_TEST(branch_of_an_absent_member_is_written_again),
         STORY_TEST(contested_events_wait_for_their_author),
         STORY_TEST(hot_key_fills_no_lone_node),
         STORY_TEST(pruning_gets_past_small_values),

@@ -346,11 +346,10 @@ const struct command_option node_option_table[] = {
      .range = {MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST, UNITS_MAX},
      .since = 3,
      .value = "SIZE",
-     .text =
-         "the most that the node's files may take, from 4MiB, or a share of the volume such as "
-         "30%; near it the oldest events are pruned, whatever would keep them, but never a "
-         "value, nor the only copy in a cluster, except own replaced or expired puts with a ttl "
-         "while all members are absent (any size)"},
+     .text = "the most that the node's files may take, from 4MiB, or a share of the volume such as "
+             "30%; near it the oldest events are pruned, whatever would keep them, but never a "
+             "value, nor the only copy in a cluster, except an own replaced put with a ttl while "
+             "all members are absent (any size)"},
     {.name = "rate-max",
      OPTION_AMOUNT(struct node_options, node.rate_max, MEASURE_RATE, 1, GOSSIP_RATE_LEAST,
                    UNITS_MAX),

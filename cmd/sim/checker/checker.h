@@ -168,8 +168,8 @@ void checker_rebooted(struct checker *checker, unsigned node);
 /* The cluster has one more secret. */
 void checker_renewed(struct checker *checker, const uint8_t *secret);
 
-/* Whether the limit of the node's store makes the next commit. */
-void checker_set_forced(struct checker *checker, bool is_forced);
+/* Whether the limit of the node's store makes the next commit, and whether it is jammed. */
+void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed);
 
 /* Whether the node's process must export all events that a floor removes; and that it has written
  * an export. */

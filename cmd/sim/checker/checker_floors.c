@@ -137,13 +137,16 @@ void checker_set_retention(struct checker *checker, const struct gossip_retentio
     checker->retention = retention;
 }
 
-void checker_set_forced(struct checker *checker, bool is_forced)
+void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed)
 {
     checker->is_forced = is_forced;
+    checker->is_jammed = is_jammed;
 }
 
-/* What the deliveries from one on have in sum. */
+/* What the deliveries from one on have in sum. In a jam, older events that stay count too. */
 struct newer {
+    uint64_t older_events;
+    uint64_t older_bytes;
     uint64_t bytes;
     uint64_t oldest_ms;
 };
@@ -158,8 +161,8 @@ static void check_retention(struct checker *checker, unsigned number, size_t pla
 
     if (wall_ms > node->wall_ms)
         wall_ms = newer->oldest_ms; /* Its writer's clock was wrong. */
-    if (node->delivery_count - place <= retention->keep_events ||
-        newer->bytes <= retention->keep_bytes ||
+    if (node->delivery_count - place + newer->older_events <= retention->keep_events ||
+        newer->bytes + newer->older_bytes <= retention->keep_bytes ||
         (retention->keep_ms > 0 && wall_ms + retention->keep_ms > node->wall_ms))
         report(checker, number, "prunes an event that its retention keeps", event);
     if ((retention->keep_from > 0 && node->delivered_before + place + 1 >= retention->keep_from) ||
@@ -172,6 +175,17 @@ static void check_pruned(struct checker *checker, unsigned number)
     const struct node_record *node = &checker->nodes[number];
     struct newer newer = {.oldest_ms = UINT64_MAX};
 
+    for (size_t i = 0; checker->is_jammed && i < node->delivery_count; i++) {
+        const struct history_event *event;
+
+        if (node->deliveries[i] == HISTORY_NONE)
+            continue;
+        event = &checker->history.events[node->deliveries[i]];
+        if (!counts_include(&node->floors_tried, event)) {
+            newer.older_events++;
+            newer.older_bytes += event->size + overhead_most(event->size);
+        }
+    }
     for (size_t i = node->delivery_count; i-- > 0;) {
         struct history_event *event;
 
@@ -182,18 +196,21 @@ static void check_pruned(struct checker *checker, unsigned number)
         newer.bytes += event->size + overhead_most(event->size);
         if (event->wall_ms < newer.oldest_ms)
             newer.oldest_ms = event->wall_ms;
-        if (!counts_include(&node->floors_tried, event))
+        if (!counts_include(&node->floors_tried, event)) {
+            if (checker->is_jammed) {
+                newer.older_events--;
+                newer.older_bytes -= event->size + overhead_most(event->size);
+            }
             continue;
+        }
         checker->stats.checks += 4;
         checker->stats.pruned++;
-        if (checker_is_cut(node, event->author, event->seq) &&
-            (!checker->is_forced || checker_awaits_copy(checker, number, node->deliveries[i])))
+        if (checker_is_cut(node, event->author, event->seq))
             report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
         checker->stats.pruned_by_limit += checker->is_forced;
         if (!checker->is_forced)
             check_retention(checker, number, i, &newer);
-        if (!checker_is_cut(node, event->author, event->seq))
-            checker_check_holders(checker, number, node->deliveries[i]);
+        checker_check_holders(checker, number, node->deliveries[i]);
         event->is_pruned = true;
     }
 }

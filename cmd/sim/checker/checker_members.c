@@ -229,36 +229,23 @@ static bool may_believe(struct checker *checker, unsigned number, unsigned membe
     return false;
 }
 
-/* Whether it is the node's own put with a ttl, or no program has written it. I12 sees to it that
- * such a put stays while it is a value. */
-static bool is_passing(const struct checker *checker, unsigned number, uint32_t index)
-{
-    const struct history_event *event = &checker->history.events[index];
-    struct frame frame;
-
-    return checker_is_own(checker, number, event->author) &&
-           frame_read(event->body, event->size, &frame) &&
-           (frame_ttl_ms(&frame) != 0 || event->kind == GOSSIP_EVENT_EPOCH_OPEN ||
-            (event->kind == GOSSIP_EVENT_CONTEXT && event->supersedes == NULL));
-}
-
-bool checker_awaits_copy(struct checker *checker, unsigned number, uint32_t index)
+/* Whether it is the node's own put with a ttl, and the node has an event that replaces it. */
+static bool is_renewed(const struct checker *checker, unsigned number, uint32_t event)
 {
     const struct history *history = &checker->history;
-    const struct history_event *event = &history->events[index];
-    const struct gossip_identity *owner = checker->nodes[event->node].identity;
-    const uint8_t *original = event->supersedes != NULL ? event->supersedes : event->hash;
+    const struct history_event *put = &history->events[event];
+    struct frame frame;
 
-    for (size_t i = index + 1; i < history->event_count; i++) {
-        if (history->events[i].supersedes != NULL &&
-            memcmp(history->events[i].supersedes, original, GOSSIP_HASH_SIZE) == 0)
-            return false;
+    if (!checker_is_own(checker, number, put->author) || put->payload == NULL ||
+        !frame_read(put->body, put->size, &frame) || frame_ttl_ms(&frame) == 0)
+        return false;
+    for (uint32_t i = event + 1; i < history->event_count; i++) {
+        if (event_set_has(&checker->nodes[number].delivered, i) &&
+            history_has_key(&history->events[i], put->key) &&
+            history_replaces(&history->events[i], put))
+            return true;
     }
-    return (event->payload != NULL || event->key != NULL) &&
-           history->authors[event->author].evicted == 0 && !is_evicted(checker, owner) &&
-           !has_left(checker, number, owner->key) &&
-           !checker_is_cut(&checker->nodes[event->node], event->author,
-                           counts_get(&checker->nodes[event->node].floors, event->author));
+    return false;
 }
 
 /* No node takes a limited one's floor, so what that prunes must be at an unlimited one. */
@@ -298,7 +285,8 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
         } else if (!is_evicted(checker, member->identity)) {
             is_alone = false;
             are_absent = are_absent && pair->present_ms <= checker->nodes[number].running_ms;
-            if (!checker->is_forced && pair->present_ms > checker->nodes[number].running_ms)
+            if (!checker->is_forced && !checker->is_jammed &&
+                pair->present_ms > checker->nodes[number].running_ms)
                 checker_report(checker, INVARIANT_RETENTION,
                                "n%u prunes an event that n%u lacks, which is present\n  %s",
                                number + 1, i + 1, checker_event_text(checker, event, text));
@@ -308,7 +296,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
         check_unlimited_holder(checker, number, event);
     checker->stats.pruned_past_absent += !is_alone;
     if (!is_alone && !is_held &&
-        !(checker->is_forced && are_absent && is_passing(checker, number, event)))
+        !(checker->is_forced && are_absent && is_renewed(checker, number, event)))
         checker_report(checker, INVARIANT_RETENTION,
                        "n%u prunes an event that no other member has\n  %s", number + 1,
                        checker_event_text(checker, event, text));

@@ -143,6 +143,7 @@ struct checker {
     const struct gossip_retention *retention; /* NULL: no node is pruning. */
     struct path path;                         /* For messages in pieces. */
     bool is_forced; /* A limit prunes. Only the last copy of an event must stay then. */
+    bool is_jammed; /* The node may prune out of order, and past present members. */
     uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
     size_t gate_count;
     size_t gate_capacity;
@@ -324,9 +325,6 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
 
 /* Checks that the members of node let it prune an event. */
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event);
-
-/* Whether the writer of an event behind a cut can still write it again, and has not. */
-bool checker_awaits_copy(struct checker *checker, unsigned number, uint32_t index);
 
 /* A node writes under the dot of taken. If it is restorable, no member that it knew may have that.
  */
