@@ -93,11 +93,10 @@ enum receipt_flag {
     RECEIPT_TAKES_FLOORS = 2,
     RECEIPT_SHOWS_VALUES = 4,
     RECEIPT_HAS_FLOOR = 8,
-    RECEIPT_TAKES_VALUES = 16,  /* It takes values below its floor on the word of others. */
-    RECEIPT_SHARES_LINKS = 32,  /* It answers QUERY_LINKS and QUERY_BARE. */
-    RECEIPT_IS_FORCED = 64,     /* As in struct floor_marks. */
-    RECEIPT_IS_JAMMED = 128,    /* As in struct space. */
-    RECEIPT_HAS_BRANCHES = 256, /* branch_fetches_are_over(), for the asker. */
+    RECEIPT_TAKES_VALUES = 16, /* It takes values below its floor on the word of others. */
+    RECEIPT_SHARES_LINKS = 32, /* It answers QUERY_LINKS and QUERY_BARE. */
+    RECEIPT_IS_FORCED = 64,    /* As in struct floor_marks. */
+    RECEIPT_IS_JAMMED = 128,   /* As in struct space. */
 };
 
 /* The sender's version stands above the flags. 0.2.0 leaves these bits zero. */

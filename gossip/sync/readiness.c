@@ -56,7 +56,7 @@ struct tally {
     bool has_witness; /* One that is heard is believed: is_believed(). */
     bool has_met;
     bool has_limited;
-    size_t joins;     /* Without this node's own address. */
+    size_t joins; /* Without this node's own address. */
     size_t joined;
 };
 

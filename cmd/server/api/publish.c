@@ -62,9 +62,9 @@ struct api_fault api_publish_fault(const struct api *api, int error)
             "this node is limited, and may not write that; the event was not written",
             "`gossip members` shows what each member may write"};
     case GOSSIP_ERR_LEFT:
-        return (struct api_fault){
-            409, EXIT_NO, "this node has left the cluster; the event was not written",
-            "write at another node, or make a new one with `gossip join`"};
+        return (struct api_fault){409, EXIT_NO,
+                                  "this node has left the cluster; the event was not written",
+                                  "write at another node, or make a new one with `gossip join`"};
     case GOSSIP_ERR_LIMIT:
         return (struct api_fault){507, EXIT_NO,
                                   "a limit of the protocol was reached; the event was not written",
