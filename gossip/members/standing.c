@@ -177,7 +177,8 @@ static int review_self(struct gossip_node *node)
 
 int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 {
-    bool is_removal = memcmp(eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0;
+    bool is_removal = memcmp(eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0 &&
+                      peers_find_key(&node->peers, eviction->key) == NO_PEER;
     int error = GOSSIP_OK;
 
     node->standing.has_evictions = true;
