@@ -358,7 +358,7 @@ static void test_former_seed_gives_a_thief_no_more(void **state)
 {
     static const struct {
         struct write_limit limits[2]; /* Of the old key and of the new one. */
-        unsigned rights[2];
+        uint8_t rights[2];
         bool is_kept;
     } cases[] = {
         {{{0}, {0}}, {0, GOSSIP_RIGHT_ADMIT}, true},
