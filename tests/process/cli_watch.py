@@ -8,7 +8,6 @@ no other number.
 """
 
 import base64
-import base64
 import contextlib
 import http.client
 import json
@@ -425,11 +424,13 @@ class WatchTest(fixture.CommandFixture):
             for watch, answer in watches:
                 answer.close()
                 watch.close()
+            wait_watchers(directory, 0)
         crowd = []
         for _ in range(128):
             watch = Connection(directory)
             watch.request("GET", "/v1/wait?clock=" + gossip_token_of_nothing(directory, self))
             crowd.append(watch)
+        wait_watchers(directory, 128)
         # Whoever comes last is refused, and everybody else is still answered.
         wait_until(lambda: self.asks_in_vain(directory), "a watch that is refused")
         self.check(gossip("clock", "--dir", directory), OK)
@@ -510,12 +511,14 @@ class WatchTest(fixture.CommandFixture):
         arguments = ["--json", "--reconnect", "--cursor", cursor]
         node = self.start(directory)
         begin = time.monotonic()
-        publisher = Publisher(directory, 1, EVENTS)
+        publishers, bounds = [], [0, EVENTS // 3, 2 * EVENTS // 3, EVENTS - 1]
         shown, lines = set(), 0
         watch = self.watch(directory, *arguments)
         # First the node is killed, then the watch, then both, each in the middle of the stream.
-        for kills_node, kills_watch in (True, False), (False, True), (True, True):
+        # Each round has its own third of the events, so that no round finds the stream at its end.
+        for third, (kills_node, kills_watch) in enumerate([(True, False), (False, True), (True, True)]):
             before = len(watch.lines)
+            publishers.append(Publisher(directory, bounds[third] + 1, bounds[third + 1]))
             watch.wait_for(lambda: len(watch.lines) > before + EVENTS // 8, "an eighth of all")
             if kills_node:
                 node.end(signal.SIGKILL)
@@ -527,9 +530,11 @@ class WatchTest(fixture.CommandFixture):
                 node = self.start(directory, "--alone-after", "1ms")
             if kills_watch:
                 watch = self.watch(directory, *arguments)
-        publisher.join()
+        for publisher in publishers:
+            publisher.join()
+            self.assertEqual(publisher.failed, [])
+        self.publish(directory, b"%d" % EVENTS)  # The last watch may have begun behind all others.
         published = time.monotonic() - begin
-        self.assertEqual(publisher.failed, [])
         have = json.loads(gossip("clock", "--dir", directory, "--json").out)["clock"]["n1"]
         self.assertGreaterEqual(have, EVENTS)
         watch.wait_for(lambda: watch.lines and
@@ -694,7 +699,8 @@ class WatchTest(fixture.CommandFixture):
     def test_wait(self):
         cluster = os.path.join(self.init("n1"), "cluster.key")
         one, two = self.path("n1"), self.init("n2", cluster=cluster)
-        node = self.start(one, "--period", "50")
+        # The error below names n2 only until it is called silent, three periods after its end.
+        node = self.start(one, "--period", "5s")
         self.publish(one, b"a", b"b")
         token = gossip("clock", "--dir", one, "--token").out.decode().strip()
         self.check(gossip("wait", "--dir", one, "clock", token), OK, out=b"{n1:2}\n")
@@ -706,6 +712,7 @@ class WatchTest(fixture.CommandFixture):
         self.assertEqual(waiting.communicate(timeout=PATIENCE), (b"in step with 1 node\n", b""))
         self.check(gossip("wait", "--dir", two, "clock", token, "--json"), OK,
                    out=b'{"node":"n2","clock":{"n1":2}}\n')
+        self.wait_writing(two)
         self.publish(two, b"c")
         token = gossip("clock", "--dir", two, "--token").out.decode().strip()
         self.check(gossip("wait", "--dir", one, "clock", token), OK)
@@ -756,8 +763,7 @@ class WatchTest(fixture.CommandFixture):
         for number, code in (signal.SIGTERM, NO_NODE), (signal.SIGKILL, INPUT_OUTPUT):
             waiting = subprocess.Popen([GOSSIP, "wait", *where, "in-step"], env=environment(),
                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-            pid = str(node.process.pid)
-            wait_until(lambda: connections_of(pid) > 0, "the request")
+            wait_watchers(directory, 1)
             node.end(number)
             _, error = waiting.communicate(timeout=PATIENCE)
             self.assertEqual(waiting.returncode, code, error)
@@ -796,13 +802,14 @@ def turns_of(pid):
         return sum(int(line.split()[1]) for line in file if "ctxt_switches" in line)
 
 
-def connections_of(pid):
-    """How many connections to its local socket a node has."""
-    links = {os.readlink("/proc/%s/fd/%s" % (pid, name)) for name in os.listdir("/proc/%s/fd" % pid)}
-    with open("/proc/%s/net/unix" % pid, "rb") as file:
-        rows = [os.fsdecode(line).split() for line in file][1:]
-    connected = "03"
-    return sum(row[5] == connected and "socket:[%s]" % row[6] in links for row in rows)
+def wait_watchers(directory, count):
+    """Until the node holds so many requests that watch or wait. It has read each of them then."""
+    def holds():
+        with contextlib.closing(Connection(directory)) as connection:
+            connection.request("GET", "/metrics")
+            return b"\ngossip_api_watchers %d\n" % count in connection.getresponse().read()
+
+    wait_until(holds, "%d watchers" % count)
 
 
 if __name__ == "__main__":

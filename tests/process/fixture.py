@@ -184,6 +184,13 @@ class CommandFixture(unittest.TestCase):
         for part in [err] if isinstance(err, str) else err or []:
             self.assertIn(part, result.err, result)
 
+    def wait_writing(self, directory):
+        """Until peers have answered a node that starts, a write may say on stderr that it waits."""
+        def state():
+            return json.loads(gossip("status", "--dir", directory, "--json").out)["start"]["state"]
+
+        wait_until(lambda: state() == "ready", directory + " writes")
+
     def publish_anew(self, directory, text, dot):
         """Publishes at a node that may still be asking whether its store was set back; dot is a
         pattern."""
