@@ -69,10 +69,11 @@ class ColourTest(CommandFixture):
     def test_verbs(self):
         first = self.init("n1")
         second = self.init("a-longer-name", cluster=os.path.join(first, "cluster.key"))
-        one = self.start(first, "--period", "50")
+        one = self.start(first)
         two = self.start(second, "--period", "50", "--join", one.address)
         self.check(gossip("publish", "--dir", first, "\x1b[31mred \x1b]0;title\x07"), OK)
         wait_until(lambda: gossip("clock", "--dir", second).out == b"{n1:1}\n", "n1:1 there")
+        self.wait_writing(second)
         self.check(gossip("publish", "--dir", second, "x"), OK)
         wait_until(lambda: b"a-longer-name:1" in gossip("clock", "--dir", first).out, "it here")
 

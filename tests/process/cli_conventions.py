@@ -113,6 +113,7 @@ class ConventionsTest(CommandFixture):
             self.do("join", "-", "--name", "n4", directory=text, stdin=self.do("invite"))
             self.start(text)
             self.do("wait", "in-step", directory=text)
+            self.wait_writing(text)
             dot = self.do("publish", text, directory=text)
             self.assertRegex(dot, rb"n4:1\n" if text == "old" else rb"n4#[0-9a-f]{4}:1\n")
             self.do("leave", directory=text)

@@ -31,6 +31,7 @@ class CommandTest(CommandFixture):
         second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
         n1 = self.start(first)
         n2 = self.start(second, "--join", n1.address)
+        self.wait_writing(second)
         self.check(gossip("publish", "--dir", second, "one"), OK, out=b"n2:1\n")
         self.assertRegex(gossip("status", "--dir", second).out.decode(), r"(?m)^writing +yes$")
         wait_until(lambda: b"n2:1" in gossip("clock", "--dir", first).out, "n1 has n2:1")
@@ -54,10 +55,10 @@ class CommandTest(CommandFixture):
             self.assertEqual((publish.returncode, out, err), (OK, b"n2:2\n", b""))
         start = json.loads(gossip("status", "--dir", second, "--json").out)["start"]
         self.assertEqual((start["state"], start["evidence"], start["left_ms"]), ("ready", [], 0))
-        # Alone, the wait ends by the clock.
+        # Alone, the wait ends by the clock. publish must have waited a second by then to say so.
         n1.end()
         n2.end()
-        n2 = self.start(second, "--alone-after", "1500ms")
+        n2 = self.start(second, "--alone-after", "5s")
         result = gossip("publish", "--dir", second, "three")
         self.assertEqual((result.code, result.out), (OK, b"n2:3\n"), result)
         self.assertIn("the event waits: asking", result.err)
@@ -497,10 +498,11 @@ class CommandTest(CommandFixture):
     def test_two_nodes(self):
         first = self.init()
         second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
-        one = self.start(first, "--period", "50")
+        one = self.start(first)
         self.start(second, "--period", "50", "--join", one.address)
         self.check(gossip("publish", "--dir", first, "hello"), OK, out=b"n1:1\n")
         wait_until(lambda: gossip("clock", "--dir", second).out == b"{n1:1}\n", "n1:1 at n2")
+        self.wait_writing(second)
         self.check(gossip("publish", "--dir", second, "answer"), OK, out=b"n2:1\n")
         wait_until(lambda: gossip("clock", "--dir", first).out == b"{n1:1 n2:1}\n", "n2:1 at n1")
         for directory in first, second:
@@ -519,7 +521,8 @@ class CommandTest(CommandFixture):
         second, third = (self.init(name, cluster=key) for name in ("n2", "n3"))
         one = self.start(first, "--period", "50")
         two = self.start(second, "--period", "50", "--join", one.address)
-        self.start(third, "--period", "50", "--join", one.address)
+        self.start(third, "--join", one.address)
+        self.wait_writing(second)
         self.check(gossip("publish", "--dir", second, "before"), OK)
         for directory in first, second, third:
             wait_until(lambda: gossip("clock", "--dir", directory).out == b"{n2:1}\n", "n2:1")
@@ -559,7 +562,7 @@ class CommandTest(CommandFixture):
     def test_evict_namesake(self):
         first = self.init()
         key = os.path.join(first, "cluster.key")
-        one = self.start(first, "--period", "50")
+        one = self.start(first)
         for name in "a", "b":
             directory = self.path(name)
             self.check(gossip("init", "--dir", directory, "--name", "n2", "--cluster", key), OK)

@@ -168,6 +168,7 @@ class CommandTest(CommandFixture):
         second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
         n1 = self.start(first)
         n2 = self.start(second, "--join", n1.address)
+        self.wait_writing(second)
         for i in range(1, 4):
             self.check(gossip("publish", "--dir", second, "text %d" % i), OK)
         wait_until(lambda: gossip("clock", "--dir", first).out == b"{n2:3}\n", "n1 has them")
@@ -323,9 +324,11 @@ class CommandTest(CommandFixture):
         second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
         n1 = self.start(first)
         self.start(second, "--join", n1.address)
+        self.wait_writing(second)
         for i in range(1, 71):  # More than one run.
             self.check(gossip("publish", "--dir", first, "a%d" % i), OK)
             if i % 7 == 0:
+                self.check(gossip("wait", "--dir", second, "clock", "n1:%d" % i), OK)
                 self.check(gossip("publish", "--dir", second, "b%d" % i), OK)
         wait_until(lambda: gossip("clock", "--dir", first).out == b"{n1:70 n2:10}\n", "all are here")
         path = self.path("all.events")
@@ -513,11 +516,13 @@ class CommandTest(CommandFixture):
             return lambda: json.loads(gossip("clock", "--dir", first, "--json").out)["clock"].get(
                 "n2") == seq
 
+        self.wait_writing(second)
         self.check(gossip("publish", "--dir", second, "common"), OK, out=b"n2:1\n")
         wait_until(knows(1), "n1 has n2:1")
         n2.end()
         files = self.tree(second)
         n2 = self.start(second, "--join", n1.address)
+        self.wait_writing(second)
         self.check(gossip("publish", "--dir", second, *options, "one"), OK, out=b"n2:2\n")
         wait_until(knows(2), "n1 has n2:2")
         n2.end()

@@ -38,6 +38,9 @@ def refusal(status, code):
 class Handler(http.server.BaseHTTPRequestHandler):
     def serve(self):
         path, _, query = self.path.partition("?")
+        if path == "/v1/start":  # A write asks this on the side if its answer takes a second.
+            self.wfile.write(answer().encode())
+            return
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.asked.append(dict(urllib.parse.parse_qsl(query), line=self.command + " " + path))
         text = self.server.answers.pop(0) if self.server.answers else answer()

@@ -121,6 +121,7 @@ class MetricsTest(CommandFixture):
         second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
         node = self.start(first)
         self.start(second, "--join", node.address)
+        self.wait_writing(second)
         for directory in first, second:
             self.check(gossip("publish", "--dir", directory, "x"), OK)
         wait_until(lambda: self.figures(first)["gossip_clock_events"] == 2

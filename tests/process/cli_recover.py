@@ -320,6 +320,7 @@ class RecoverTest(CommandFixture):
         two = self.start(second)
         self.check(gossip("publish", "--dir", second, "a cause"), OK, out=b"x2:1\n")
         one = self.start(first, "--join", two.address)
+        self.wait_writing(first)
         clock = {"x2": 1}
         for name in others:
             directory = self.init(name, cluster=cluster)
