@@ -41,7 +41,7 @@ class FinalityTest(RetentionFixture):
         a = self.up("a")
         b, c = self.up("b", join=a), self.up("c", join=a)
         self.do("c", "put", "door", "open")
-        self.do("c", "wait", "received", "c:1", "--by", "2", *PATIENTLY)
+        self.do("c", "wait", "received", "c:1", "--by", "2", "--direct", *PATIENTLY)
         a.end()
         self.do("c", "delete", "door")
         self.do("c", "put", "order", "paid")

@@ -47,6 +47,7 @@ class Fixture(MembersFixture):
         self.add("c")
         self.do("a", "put", "flag/pay", "on")
         self.do("a", "wait", "received", "a:1", "--by", "2")
+        self.running["c"].wait_line("event=peer-alive node=b")
         self.down("a")
         self.do("c", "put", "flag/pay", "off")
         self.do("b", "wait", "clock", "c:1")

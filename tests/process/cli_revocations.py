@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 
 from fixture import GOSSIP, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, wait_until
 from members import MembersFixture
@@ -46,6 +47,7 @@ class RevocationsTest(MembersFixture):
         self.up("off")
         self.up("lost", "--join", self.running["off"].address).wait_line("event=peer-alive")
         self.do("lost", "remove", "victim")
+        wait_until(lambda: self.state("off", "victim") == ["evicted"], "off has the removal")
         self.down("lost")
         self.up("a").wait_line("event=revoked-key")
         self.up("b").wait_line("event=revoked-key")
@@ -136,7 +138,7 @@ class RevocationsTest(MembersFixture):
         self.assertNotEqual(self.call("a", "invite", "--revoke", invitation["id"]).code, OK)
         self.assertIn("not saved", self.call("a", "invite", "--list").err)
         os.rmdir(self.path("a/invitations.new"))
-        wait_until(lambda: b"revoked" in self.tree(self.path("a"))["invitations"], "it is saved")
+        wait_until(lambda: b"revoked" in Path(self.path("a/invitations")).read_bytes(), "it is saved")
         self.down("a")
         self.up("a")
         self.refuse("b", line, PERMISSION, "taken back")

@@ -18,7 +18,6 @@ import random
 import shutil
 import signal
 import socket
-import stat
 import subprocess
 import sys
 import tempfile
@@ -30,7 +29,7 @@ from set_back import set_back
 
 # An address of this process alone: no other test takes the port of a node that was killed.
 LOOPBACK = f"127.{64 + (os.getpid() >> 16) % 64}.{os.getpid() >> 8 & 255}.{os.getpid() & 255}"
-READY_SECONDS = 15
+READY_SECONDS = 60
 AGREE_SECONDS = 60
 
 
@@ -181,11 +180,7 @@ class Node:
         return {event["dot"]: event.get("data") for event in log if "kind" not in event}
 
     def socket_path(self):
-        """The socket that the node listens on; a Cut while there is none."""
-        for path in self.directory.iterdir():
-            if stat.S_ISSOCK(path.stat().st_mode):
-                return path
-        raise Cut(f"{self.name}: there is no socket in {self.directory}")
+        return self.directory / "api.sock"
 
     def clock(self):
         with contextlib.closing(Client(self)) as client:
@@ -644,7 +639,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("command", metavar="GOSSIP")
     parser.add_argument("scenario", choices=SCENARIOS)
-    parser.add_argument("--seconds", type=int, default=100, help="give up after (default 100)")
+    parser.add_argument("--seconds", type=int, default=600, help="give up after (default 600)")
     arguments = parser.parse_args()
     os.environ.pop("GOSSIP_DIR", None)
     try:

@@ -244,6 +244,7 @@ class NetworkTest(unittest.TestCase):
         two.start("--listen", "127.0.0.1:7002", "--join", "nobody.svc:7001",
                   "--join", "127.0.0.1:7001")
         two.gossip("wait", "--timeout", "20", "in-step")
+        until(lambda: two.lines("join-unresolved"), "a warning")
         self.assertIn("join=nobody.svc:7001", two.lines("join-unresolved")[0])
         two.stop()
         for never in ("127.0.0.300:1", "name", "name:0", "a..b:1", "[fe80::1]:1"):

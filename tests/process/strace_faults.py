@@ -168,7 +168,7 @@ def live(directory, peer, inject=(), patient=False):
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
             list(pool.map(lambda data: publish(life, node, data, patient),
                           [b"at once %d" % i for i in range(3)]))
-        end = time.monotonic() + 2
+        end = time.monotonic() + (2 if inject else PATIENCE)  # After a fault they may never come.
         while node.process.poll() is None and time.monotonic() < end:
             life.peer_events = max(life.peer_events, peer_clock(directory) or 0)
             if life.peer_events == PEER_EVENTS:

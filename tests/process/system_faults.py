@@ -291,6 +291,7 @@ def read_only_while_running(root):
     answer = node.publish(b"two")
     expect(answer == lives.UNKNOWN, "says of an event that cannot be written:", answer)
     code = node.process.wait(lives.PATIENCE)
+    node.reader.join(lives.PATIENCE)
     tracer.wait(lives.PATIENCE)
     tracer.stderr.close()
     expect(code == INPUT_OUTPUT, "ends with", code, node.lines)

@@ -18,6 +18,7 @@ import readme
 
 ROOT = Path(__file__).resolve().parents[2]
 USER = "gossip-builder"
+LEFT_OUT = {"node_modules", ".mypy_cache", "__pycache__"}  # Other stages replace files in the caches meanwhile.
 
 
 def skip(reason):
@@ -40,7 +41,7 @@ def prepare(place):
     Path("/etc/sudoers.d", USER).write_text(f"{USER} ALL=(ALL) NOPASSWD: ALL\n", encoding="ascii")
     copy = place / "home/gossip"
     shutil.copytree(ROOT, copy, symlinks=True, ignore=lambda folder, names: [
-        name for name in names if name == "node_modules" or (folder == str(ROOT) and name.startswith("build"))])
+        name for name in names if name in LEFT_OUT or (folder == str(ROOT) and name.startswith("build"))])
     subprocess.run(["chown", "-R", f"{USER}:", copy], check=True)
     return copy
 
