@@ -22,6 +22,7 @@ OWN_ADDRESS = "127.%d.%d.%d:0" % tuple((1 << 23 | os.getpid()).to_bytes(3, "big"
 # After these times the package gives up on a node. A busy machine can stall one for longer.
 LIMITS = ["gossip_node." + name for name in (
     "_front.ANSWER_S", "_remote.CATCH_UP_S", "_remote.STALL_S", "_worker.CATCH_UP_S", "_worker.STALL_S")]
+BE_PATIENT = " = ".join([*LIMITS, str(PATIENCE)])
 FLAVOURS = ["node", "node-aio", "connect", "connect-aio"]
 
 

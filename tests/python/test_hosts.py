@@ -7,7 +7,7 @@ import os
 import signal
 
 import pytest
-from support import LIMITS, PATIENCE, gossip, program, service, until
+from support import BE_PATIENT, PATIENCE, gossip, program, service, until
 
 import gossip_node
 
@@ -15,7 +15,6 @@ OPENINGS = ["Node(sys.argv[1], **QUICK)", "connect(sys.argv[1])"]
 FORKS = {"python": "os.fork()", "c": "ctypes.PyDLL(None).fork()"}
 # Other threads get no GIL meanwhile, as under uWSGI between requests.
 HOLD = 'ctypes.PyDLL(None).system(b"%s; sleep 0.5")'
-BE_PATIENT = " = ".join([*LIMITS, str(PATIENCE)])
 
 
 def needs(module):
