@@ -35,8 +35,11 @@ int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size
 {
     struct archive_block block = {.kind = ARCHIVE_RECORD, .record = {bytes, size}};
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
-    int error = gossip_node_import(gossip->node, &block, &verdict);
+    /* The absence of a new member counts from now. */
+    int error = bytes[0] == GOSSIP_SIGNED_CERTIFICATE ? service_step_time(gossip) : GOSSIP_OK;
 
+    if (error >= 0)
+        error = gossip_node_import(gossip->node, &block, &verdict);
     gossip->room.is_urgent = gossip->room.is_urgent || bytes[0] == GOSSIP_SIGNED_EVICTION;
     return settle(gossip, error, verdict);
 }

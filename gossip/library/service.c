@@ -231,6 +231,9 @@ static int count_start(struct gossip *gossip)
     int error = gossip_node_take(gossip->node, &effects);
 
     floor_need(gossip->node, GOSSIP_NEED_DELETE); /* Until the first batch. */
+    /* A new store gets its side file first. So a missing one is always evidence of a restore. */
+    if (error >= 0 && gossip->node->amnesia.is_minted)
+        error = write_side(gossip, true);
     if (error >= 0 && effects.record_count > 0)
         error = consumer_note(gossip);
     if (error >= 0 && effects.record_count > 0)
@@ -441,17 +444,22 @@ static struct gossip_input input_now(struct gossip *gossip, enum gossip_input_ki
         .kind = kind, .now_ms = service_now_ms(gossip), .wall_ms = wall_ms(gossip)};
 }
 
+int service_step_time(struct gossip *gossip)
+{
+    struct gossip_input input = input_now(gossip, GOSSIP_INPUT_TIME);
+
+    return gossip->options.transport == NULL ? GOSSIP_OK : gossip_node_step(gossip->node, &input);
+}
+
 /* Steps inputs until the batch is full or none waits. *ret_more: some still wait. */
 static int step_waiting(struct gossip *gossip, bool *ret_more)
 {
     struct gossip_transport *transport = gossip->options.transport;
-    struct gossip_input input = input_now(gossip, GOSSIP_INPUT_TIME);
+    struct gossip_input input;
     size_t inputs = 0;
     bool is_dry = transport == NULL;
-    int error = GOSSIP_OK;
+    int error = service_step_time(gossip);
 
-    if (transport != NULL)
-        error = gossip_node_step(gossip->node, &input);
     while (error >= 0 && inputs < GOSSIP_BATCH_INPUTS && !gossip_node_batch_is_full(gossip->node)) {
         struct gossip_datagram datagrams[RECEIVED_AT_ONCE];
         int count = 0;

@@ -150,6 +150,9 @@ int store_save_number(struct gossip_store *store, const char *name, uint64_t num
 /* The monotonic clock. */
 uint64_t service_now_ms(const struct gossip *gossip);
 
+/* Tells the time to a node with a network. An idle one may not have run for long. */
+int service_step_time(struct gossip *gossip);
+
 /* Does all work on the index of keys that is due. The batch must be saved. DAMAGED, IO, NOMEM. */
 int service_complete_index(struct gossip *gossip);
 

@@ -70,12 +70,8 @@ static int look_at_side(struct gossip_node *node, unsigned *evidence)
         if (side_contradicts(node, &side))
             *evidence |= GOSSIP_EVIDENCE_SIDE;
         return GOSSIP_OK;
-    case GOSSIP_ERR_NOT_FOUND: /* The side file is written before the first own event. So it was
-                                  lost. */
-        if (own(node)->stored.have > 0)
-            *evidence |= GOSSIP_EVIDENCE_SIDE;
-        return GOSSIP_OK;
-    case GOSSIP_ERR_DAMAGED: /* Nobody can tell what it said. */
+    case GOSSIP_ERR_NOT_FOUND: /* It is written before the store's first epoch. So it was lost. */
+    case GOSSIP_ERR_DAMAGED:   /* Nobody can tell what it said. */
         *evidence |= GOSSIP_EVIDENCE_SIDE;
         return GOSSIP_OK;
     default:

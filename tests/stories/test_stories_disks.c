@@ -1429,6 +1429,27 @@ static void marked_as_cloned(struct story *story)
     story_end(story);
 }
 
+/* The snapshot is older than the node's first event. Its user removes the side file to tell it. */
+static void side_file_is_missing_before_the_first_event(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+
+    world_stop(world, 0);
+    world_backup(world, 0);
+    world_start(world, 0);
+    story_await(world, 1, 0, story_tells(world, 0, "forgotten"));
+    world_stop(world, 0);
+    story_part_all(world);
+    assert_true(world_restore(world, 0));
+    assert_true(virtual_disk_remove(world_disk(world, 0), "node.db.side"));
+    world_start(world, 0);
+    assert_int_equal(start_of(world, 0).evidence, GOSSIP_EVIDENCE_SIDE);
+    story_tells(world, 0, "next");
+    story_meet(world);
+    assert_int_equal(story_stats(world, 1).forks_proven, 0);
+    story_end(story);
+}
+
 STORY_OF_DISKS(power_fails)
 STORY_OF_DISKS(sync_fails)
 STORY_OF_DISKS(write_fails)
@@ -1473,6 +1494,7 @@ STORY_OF_DISKS(clone_is_put_away)
 STORY_OF_DISKS(old_copy_starts)
 STORY_OF_DISKS(cloned_in_a_split)
 STORY_OF_DISKS(marked_as_cloned)
+STORY_OF_DISKS(side_file_is_missing_before_the_first_event)
 
 int main(int argc, char **argv)
 {
@@ -1521,6 +1543,7 @@ int main(int argc, char **argv)
         STORY_TEST(old_copy_starts),
         STORY_TEST(cloned_in_a_split),
         STORY_TEST(marked_as_cloned),
+        STORY_TEST(side_file_is_missing_before_the_first_event),
     };
 
     if (argc > 1)
