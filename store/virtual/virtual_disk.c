@@ -298,8 +298,14 @@ int virtual_disk_back_up(struct virtual_disk *disk, struct gossip_store *store,
     name.file = virtual_files_find(&disk->files, name.text);
     if (result > 0 && !add_to_image(image, &name, &name.file->shown))
         result = GOSSIP_ERR_NOMEM;
-    if (name.file != NULL && virtual_files_delete(&disk->files, name.text) == 0)
-        virtual_files_sync(&disk->files, NULL);
+    /* The copy stands for one on another volume. So what a failed one has left goes too. */
+    for (size_t i = disk->files.shown.count; i-- > 0;) {
+        struct virtual_name left = disk->files.shown.names[i];
+
+        if (strncmp(left.text, name.text, strlen(name.text)) == 0 &&
+            virtual_files_delete(&disk->files, left.text) == 0)
+            virtual_files_sync(&disk->files, NULL);
+    }
     if (result < 0) {
         virtual_disk_image_destroy(image);
         return result;

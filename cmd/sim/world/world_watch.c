@@ -87,6 +87,17 @@ static int compare_read(void *context, const struct gossip_record *record)
     return 0;
 }
 
+/* Whether a later record of the same save replaces the first one. */
+static bool is_replaced(const struct gossip_record *records, size_t count)
+{
+    for (size_t i = 1; i < count && records->kind == GOSSIP_RECORD_META; i++) {
+        if (records[i].kind == GOSSIP_RECORD_META &&
+            strcmp(records[i].as.meta.name, records->as.meta.name) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Whether store holds the records that were just saved. */
 static bool holds(struct gossip_store *store, const struct gossip_record *records, size_t count)
 {
@@ -107,7 +118,7 @@ static bool holds(struct gossip_store *store, const struct gossip_record *record
         default: /* They are saved in one transaction with events or authors. */
             continue;
         }
-        if (error < 0 || !search.found)
+        if (error < 0 || !(search.found || is_replaced(records + i, count - i)))
             return false;
     }
     return true;
