@@ -113,7 +113,7 @@ const struct json_field counter_fields[] = {
     {COUNTER(ahead_stamps, 0, "gossip_events_ahead_total",
              "Events with a stamp too far in the future.")},
     {COUNTER(contested, 0, "gossip_events_contested",
-             "Stored events that no longer count: their author forked or was evicted.")},
+             "Delivered events that no longer count: their author forked or was evicted.")},
     {COUNTER(forks_proven, 3, "gossip_forks_proven_total",
              "Proofs of forks, made here or received.")},
     {COUNTER(poisonous, 2, "gossip_events_poisonous",

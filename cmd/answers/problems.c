@@ -5,6 +5,7 @@
 #include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
+#include "gossip/format/identity.h"
 #include "gossip/library/host.h"
 
 static const struct {
@@ -70,15 +71,18 @@ void problem_text(enum problem_kind kind, struct text *ret_text)
     text_print(ret_text, "%s: %s", problems[kind].word, problems[kind].sentence);
 }
 
-/* Each member that has left or is out explains one address to join that does not answer. */
+/* Each other member that has left or is out explains one address to join that does not answer. */
 static bool expects_others(const struct subject *subject, const struct peer_counts *peers)
 {
+    struct gossip_peer peer;
     struct shown_join join;
     size_t unanswered = 0;
 
     for (size_t i = 0; subject_join(subject, i, &join); i++)
         unanswered += join.trouble != NULL;
-    return peers->known > 0 || unanswered > gossip_peer_count(subject->gossip);
+    for (size_t i = 0; unanswered > 0 && gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+        unanswered -= !identity_had_key(subject->identity, peer.key);
+    return peers->known > 0 || unanswered > 0;
 }
 
 static void look_at_members(const struct subject *subject, bool has[PROBLEMS])

@@ -137,11 +137,21 @@ static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_m
     return time_ms <= slice->wall_ms && slice->wall_ms - time_ms >= slice->retention->keep_ms;
 }
 
+/* Former members count, but not the node's own former keys. */
+static bool knows_others(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (!identity_had_key(node->identity, node->peers.items[i]->certificate.key))
+            return true;
+    }
+    return false;
+}
+
 /* Whether a node knows no member, and yet may not be alone: it has an address to join, or its store
  * was set back to a time before the others came. Those members still send it hellos. */
 static bool may_meet_first_member(const struct gossip_node *node)
 {
-    return node->peers.count == 0 &&
+    return !knows_others(node) &&
            (node->peers.target_count > 0 || node->options.joins_awaited > 0 ||
             (node->lasting.start.was_set_back &&
              node->now_ms - node->lasting.start.ms < GOSSIP_ALONE_MS));
@@ -213,7 +223,7 @@ static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const str
     size_t size;
     int result;
 
-    if ((slice->flags & PRUNE_FORCED) == 0 || node->keys == NULL || node->peers.count == 0 ||
+    if ((slice->flags & PRUNE_FORCED) == 0 || node->keys == NULL || !knows_others(node) ||
         node->identity->certificate.limit.is_set ||
         !members_is_self(node, node->authors.items[dot.author]->stored.key) ||
         frame_ttl_ms(frame) == 0 || !payload_find(frame, &bytes, &size) ||
@@ -336,8 +346,22 @@ static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *
     return is_old_enough(slice, delivery, frame_time_ms(frame));
 }
 
+/* Whether a slice of this kind may take an event, as far as cuts and members decide: 1 or 0. */
+static int may_take(struct slice *slice, struct gossip_dot dot, bool is_taken_back)
+{
+    const struct author *author = slice->node->authors.items[dot.author];
+    int kept;
+
+    if (dot.seq > author->stored.have)
+        return 0;
+    if (is_taken_back || author_is_contested(author, dot.seq))
+        return is_taken_back && author_is_taken_back(author, dot.seq);
+    kept = ask_members(slice, dot);
+    return kept < 0 ? kept : kept == GOSSIP_KEPT_NOTHING;
+}
+
 /* Takes an author's oldest event, if it may go and its causes are gone: 1 or 0. */
-static int take_oldest(struct slice *slice, uint32_t author)
+static int take_oldest(struct slice *slice, uint32_t author, bool is_taken_back)
 {
     struct gossip_node *node = slice->node;
     struct floor_marks *marks = &slice->raise.commit.marks;
@@ -346,14 +370,10 @@ static int take_oldest(struct slice *slice, uint32_t author)
     const struct gossip_event_record *event;
     const struct gossip_vclock *causes;
     struct frame frame;
-    int result;
+    int result = may_take(slice, (struct gossip_dot){author, seq}, is_taken_back);
 
-    if (seq > node->authors.items[author]->stored.have ||
-        author_is_contested(node->authors.items[author], seq))
-        return 0;
-    result = ask_members(slice, (struct gossip_dot){author, seq});
-    if (result != GOSSIP_KEPT_NOTHING)
-        return result < 0 ? result : 0;
+    if (result <= 0)
+        return result;
     slice->events_max = SLICE_EVENTS;
     result = events_read(&node->contexts, author, seq, seq, copy_event, slice);
     if (result < 0 || slice->events.record_count == index)
@@ -382,8 +402,9 @@ static int take_oldest(struct slice *slice, uint32_t author)
 }
 
 /* After a partition, two full nodes each hold the other's events behind their own, which only they
- * have. Neither could make room for the other by pruning in the order of delivery. */
-static int pass_behind(struct slice *slice)
+ * have. Neither could make room for the other by pruning in the order of delivery. That order also
+ * passes over the events that an eviction has taken back. */
+static int pass_behind(struct slice *slice, bool is_taken_back)
 {
     int result = 0;
 
@@ -393,12 +414,12 @@ static int pass_behind(struct slice *slice)
         slice->stored += slice->node->authors.items[i]->stored.have - floor_in(slice, i);
     for (uint32_t i = 0; i < slice->node->authors.count && result >= 0; i++) {
         for (result = 1; result > 0 && !raise_is_full(&slice->raise);)
-            result = take_oldest(slice, i);
+            result = take_oldest(slice, i, is_taken_back);
     }
-    if (result < 0 || slice->pruned->events == 0)
-        return result < 0 ? result : GOSSIP_KEPT_ONLY_COPY;
-    slice->raise.commit.marks.skips++;
-    return GOSSIP_KEPT_FOR_NOW;
+    if (result < 0)
+        return result;
+    slice->raise.commit.marks.skips += slice->pruned->events > 0;
+    return slice->pruned->events > 0 || is_taken_back ? GOSSIP_KEPT_FOR_NOW : GOSSIP_KEPT_ONLY_COPY;
 }
 
 static bool has_overtaken(const struct gossip_node *node)
@@ -415,15 +436,17 @@ static int run(struct slice *slice)
     int kept = GOSSIP_KEPT_FOR_NOW;
     int error;
 
+    if ((slice->flags & PRUNE_FORCED) != 0 && slice->node->stats.contested > 0)
+        kept = pass_behind(slice, true);
     /* Most calls end at the first event, so they read few. */
-    for (size_t count = 1;
+    for (size_t count = slice->pruned->events > 0 ? SLICE_EVENTS : 1;
          count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
          slice->events.record_bytes < SLICE_BYTES && !raise_is_full(&slice->raise);
          count *= 2)
         kept = pass_some(slice, count);
     if (kept == GOSSIP_KEPT_ONLY_COPY && slice->pruned->events == 0 &&
         (slice->flags & (PRUNE_FORCED | PRUNE_JAMMED)) != 0)
-        kept = pass_behind(slice);
+        kept = pass_behind(slice, false);
     if (kept < 0)
         return kept;
     if (slice->pruned->events == 0) {

@@ -12,7 +12,7 @@ enum {
     SLICE_EXCERPTS = 24,
     SLICE_READ_BYTES = 524288,
 
-    DROPPED_AT_ONCE = 128, /* Kept values that raise_drop_deleted() looks at. */
+    DROPPED_AT_ONCE = 128, /* Kept values that raise_drop_kept() looks at. */
     LOOKUP_BYTES = 4096,   /* To look for a kept value counts as reading one page. */
 };
 
@@ -183,6 +183,8 @@ int raise_over(struct gossip_node *node, struct raise *raise,
         error = count_old_floor(node, raise, event->author);
     if (error >= 0)
         error = count_seal(node, raise, event);
+    if (author_is_contested(node->authors.items[event->author], event->seq))
+        return error; /* It is no value, and replaces none. */
     if (error >= 0 && supersedes_find(frame, &bytes))
         error = keep(node, raise, "", event);
     if (error < 0 || !frame_copy_key(frame, replacer.key))
@@ -242,7 +244,18 @@ static int thin(struct gossip_node *node, struct raise *raise)
     return GOSSIP_OK;
 }
 
-int raise_drop_deleted(struct gossip_node *node, struct place *place)
+/* Returns 1 or 0. The owner of a value behind a fork's cut may still write it again. */
+static int is_needed(struct gossip_node *node, const struct kept_event *kept, bool drops_deleted)
+{
+    const struct author *author = authors_get(&node->authors, kept->excerpt.author);
+    const char *key = place_key(&kept->place);
+
+    if (author != NULL && author_is_contested(author, kept->excerpt.seq))
+        return !author_is_taken_back(author, kept->excerpt.seq);
+    return !drops_deleted || key[0] == '\0' || author == NULL ? 1 : is_present(node, key, NULL);
+}
+
+int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place)
 {
     struct kept_event kept = {.place = *place};
     struct floor_commit commit;
@@ -253,18 +266,11 @@ int raise_drop_deleted(struct gossip_node *node, struct place *place)
     for (size_t i = 0;
          i < DROPPED_AT_ONCE && error >= 0 && (more = kept_next(kept_of(node), NULL, &kept)) > 0;
          i++) {
-        const char *key = place_key(&kept.place);
-        uint32_t author = authors_find(&node->authors, kept.excerpt.author);
-
-        /* The owner of a value behind a cut may still write it again. */
-        error = key[0] == '\0' || author == NO_AUTHOR ||
-                        author_is_contested(node->authors.items[author], kept.excerpt.seq)
-                    ? 1
-                    : is_present(node, key, NULL);
+        error = is_needed(node, &kept, drops_deleted);
         if (error == 0)
             error = kept_remove(&commit.changes, &kept);
     }
-    commit.marks.is_thinned = 1;
+    commit.marks.is_thinned |= drops_deleted;
     if (error >= 0 && more >= 0 && commit.changes.growth < 0)
         error = floor_commit_prune(node, &commit);
     *place = kept.place;

@@ -27,7 +27,7 @@ struct raise {
 void raise_begin(const struct gossip_node *node, struct raise *raise);
 void raise_clear(struct raise *raise);
 
-/* Adds the next event that counts, in the order of delivery. */
+/* Adds the next event of an author, after its causes. */
 int raise_over(struct gossip_node *node, struct raise *raise,
                const struct gossip_event_record *event, const struct frame *frame);
 
@@ -37,8 +37,9 @@ bool raise_is_full(const struct raise *raise);
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);
 
-/* For a store without room: removes some kept values of deleted keys, before the floor has reached
- * their deletes. Goes on after *place. Returns 1 if more are left to look at. */
-int raise_drop_deleted(struct gossip_node *node, struct place *place);
+/* For a store without room: removes some kept values that an eviction has taken back; and if asked,
+ * those of deleted keys, before the floor has reached their deletes. Goes on after *place. Returns
+ * 1 if more are left to look at. */
+int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place);
 
 #endif

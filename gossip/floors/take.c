@@ -36,6 +36,7 @@ void take_destroy(struct gossip_node *node, struct take *take)
     arena_clear(&take->arena);
     gossip_vclock_clear(&take->floors);
     gossip_vclock_clear(&take->own);
+    gossip_vclock_clear(&take->own_kept);
     floor_commit_clear(&take->commit);
     taken_links_clear(&take->links);
     free(take->authors);
@@ -491,6 +492,9 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
     if (gossip_vclock_get(&take->own, author->stored.number) != 0) {
         int error = diverged_note(node, author, &excerpt);
 
+        if (error >= 0 &&
+            !gossip_vclock_covers_dot(&take->own_kept, author->stored.number, excerpt.seq))
+            error = gossip_vclock_set(&take->own_kept, author->stored.number, excerpt.seq);
         if (error < 0)
             return error;
     }

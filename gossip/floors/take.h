@@ -42,10 +42,11 @@ struct take {
     struct page_author *authors; /* Ascending by id. As roster_keep_author() leaves them. */
     size_t count;
     size_t capacity;
-    struct gossip_vclock floors; /* Of the other node. */
-    struct gossip_vclock own;    /* Those of own authors whose chains it replaces. */
-    bool has_other_branch;       /* As take_has_other_branch(), once it is accepted. */
-    bool has_dropped;            /* Some authors were left out, because nothing vouches for them. */
+    struct gossip_vclock floors;   /* Of the other node. */
+    struct gossip_vclock own;      /* Those of own authors whose chains it replaces. */
+    struct gossip_vclock own_kept; /* The last value of each of them. */
+    bool has_other_branch;         /* As take_has_other_branch(), once it is accepted. */
+    bool has_dropped; /* Some authors were left out, because nothing vouches for them. */
     struct floor_commit commit;
     size_t unsaved;           /* Bytes of the items in it. */
     struct taken_links links; /* The caller adds them, before the first kept event. */

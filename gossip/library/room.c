@@ -3,6 +3,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/raise.h"
+#include "gossip/library/reading.h"
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
@@ -233,7 +234,7 @@ static int drop_deleted(struct gossip *gossip, struct gossip_pruned *pruned)
         room->dropped.size = 0;
         room->dropped_at = gossip->node->delivery;
     }
-    more = raise_drop_deleted(gossip->node, &room->dropped);
+    more = raise_drop_kept(gossip->node, true, &room->dropped);
     room->is_dropping = more > 0;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
     return more < 0 ? more : GOSSIP_OK;
@@ -307,6 +308,34 @@ static void lose_patience(struct gossip *gossip, const struct gossip_usage *usag
     room->is_impatient = true;
     if (gossip->node->floor.still_ms > now_ms)
         want_more(gossip, usage->usable / 4);
+}
+
+/* Goes through the kept values once after each cut or floor, if an eviction may have taken some of
+ * them back. Returns 1 if it has done a part of that. */
+static int purge(struct gossip *gossip)
+{
+    struct gossip_node *node = gossip->node;
+    struct room *room = &gossip->room;
+    const struct author *author = node->authors.cut;
+    int more;
+
+    while (author != NULL &&
+           !author_is_taken_back(author, author->stored.floor + (node->floor.marks.taken > 0)))
+        author = author->next_cut;
+    if (author == NULL || !node->floor.exists || floor_is_taking(&node->floor) ||
+        floor_is_patched(&node->floor) ||
+        (!room->is_purging && room->purged_at == values_revision(gossip)))
+        return 0;
+    if (!room->is_purging) {
+        room->purged.size = 0;
+        room->purged_at = values_revision(gossip);
+    }
+    more = raise_drop_kept(node, false, &room->purged);
+    room->is_purging = more > 0;
+    if (more >= 0)
+        return 1;
+    room->purged_at = 0;
+    return more == GOSSIP_ERR_FULL ? 0 : more;
 }
 
 static int force_slice(struct gossip *gossip)
@@ -401,7 +430,9 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
     for (unsigned i = 0;
          i < SLICES_MAX && error >= 0 && usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
          i++) {
-        error = force_slice(gossip);
+        error = retention_must_wait(gossip, false) ? 0 : purge(gossip);
+        if (error == 0)
+            error = force_slice(gossip);
         if (error >= 0)
             error = table_of(gossip)->ops->measure(table_of(gossip), usage);
     }

@@ -51,9 +51,12 @@ struct room {
     bool is_blocked; /* Pruning has had no room for the values that it keeps. */
     bool may_borrow; /* They were weighed since, and it will free more than they take. */
 
-    bool is_dropping; /* See raise_drop_deleted(). */
+    bool is_dropping; /* See raise_drop_kept(). */
     struct place dropped;
     uint64_t dropped_at; /* The last delivery when that last began. */
+    bool is_purging;     /* The same for values that are taken back, */
+    struct place purged;
+    uint64_t purged_at; /* and values_revision() when that last began. */
 };
 
 /* Call this before the node's start is saved. INVALID if the store cannot keep store_max. */

@@ -178,6 +178,12 @@ const uint8_t *author_head(const struct author *author);
 /* Whether event seq is the cut or comes after it. */
 bool author_is_contested(const struct author *author, uint64_t seq);
 
+/* Whether an eviction has made that cut. Then nobody writes the event again. */
+static inline bool author_is_taken_back(const struct author *author, uint64_t seq)
+{
+    return author->proof == NULL && author_is_contested(author, seq);
+}
+
 /* The end of the author's stored chain. */
 struct chain author_stored_chain(const struct author *author);
 

@@ -382,6 +382,8 @@ static int accept_floor(struct gossip_node *node, struct gap *gap)
         return result;
     audit_clear(node);
     result = take_accept(node, gap->take);
+    /* Our neighbours count on us for our own events, and these we can no longer give. */
+    gap->take->is_forced |= gap->take->own.count > 0 && !gap->take->has_other_branch;
     return result <= 0 ? result : amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
 }
 
@@ -560,11 +562,20 @@ bool gap_has_work(const struct gossip_node *node)
     return node->gap != NULL && node->gap->take != NULL && take_has_work(node, node->gap->take);
 }
 
-/* Another peer may have brought the events meanwhile. */
+/* Another peer may have brought the events meanwhile, or the proof of our fork. Then we need the
+ * floor only for our values behind the cut, to write them again. */
 static bool is_needed(const struct gossip_node *node, const struct gap *gap)
 {
-    bool skips = gap->take->state != TAKE_TURNING || gap->take->has_other_branch;
+    const struct gossip_vclock *own = &gap->take->own;
+    bool skips = gap->take->state != TAKE_TURNING;
 
+    for (size_t i = 0; i < own->count && gap->take->has_other_branch && !skips; i++) {
+        const struct author *author = node->authors.items[own->authors[i]];
+
+        skips =
+            !author_is_contested(author, own->counters[i]) ||
+            author_is_contested(author, gossip_vclock_get(&gap->take->own_kept, own->authors[i]));
+    }
     for (size_t i = 0; i < gap->take->count && !skips; i++)
         skips = take_skips(node, &gap->take->authors[i]);
     return skips && node->peers.items[gap->fetch.peer]->end == NULL;

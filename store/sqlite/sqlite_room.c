@@ -354,6 +354,9 @@ int sqlite_room_end(struct sqlite_room *room, bool is_scattered)
     error = read_sizes(room, &sizes);
     if (error >= 0)
         error = copy_log(room, spare_of(&sizes));
+    /* A large save may borrow room for the log. The database needs that room later. */
+    if (error >= 0 && sizes.log > log_share(room->limit))
+        error = sqlite_database_empty_log(database);
     return database->failure == GOSSIP_OK ? GOSSIP_OK : error;
 }
 

@@ -472,8 +472,8 @@ static void require_quiet(struct campaign *campaign)
     operator_repeat(campaign);       /* all nodes can now be told of all evictions. */
     do
         settle(campaign, SETTLE_MS + nodes * SETTLE_NODE_MS);
-    while (campaign->plan->is_joint && world_is_sound(campaign->world) &&
-           operator_take_step(campaign));
+    while ((campaign->plan->is_joint || campaign->plan->options.store_max > 0) &&
+           world_is_sound(campaign->world) && operator_take_step(campaign));
     traffic_require_idle(campaign);
     if (campaign->plan->is_joint && !campaign->is_apart)
         require_agreement(campaign); /* Also of those that a step has brought back. */

@@ -148,14 +148,15 @@ static bool holds_contested(struct gossip *gossip)
     struct gossip_author author;
 
     for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
-        if (author.cut != 0 && gossip->node->authors.items[i]->stored.have >= author.cut)
+        if (gossip->node->authors.items[i]->proof != NULL &&
+            gossip->node->authors.items[i]->stored.have >= author.cut)
             return true;
     }
     return false;
 }
 
-/* Two things can be too large for a limit: values, and events behind a cut, which are never pruned.
- * The node says so. The limit is raised at most once. */
+/* Two things can be too large for a limit: values, and events behind a fork's cut, which are never
+ * pruned. The node says so. The limit is raised at most once. */
 static bool raise_limit(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;

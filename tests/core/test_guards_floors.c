@@ -235,14 +235,14 @@ GUARD(only_values_of_deleted_keys_are_dropped)
     carry(n2, n1, MESSAGE_PART);
     prune_with(0, 0);
     put(n1, "replaced");
-    OK(raise_drop_deleted(n1, &place));
+    OK(raise_drop_kept(n1, true, &place));
     assert_false(audit_is_needed(n1));
     erase(n1, "deleted");
     prove_fork(n1, n2, 2);
     commit(n1);
     place = (struct place){0};
     OK(key_index_prepare(n1));
-    OK(raise_drop_deleted(n1, &place));
+    OK(raise_drop_kept(n1, true, &place));
     assert_false(is_kept(kept_of(n1), "deleted", own, 2));
     assert_true(is_kept(kept_of(n1), "present", own, 3));
     assert_true(is_kept(kept_of(n1), "replaced", own, 4));
@@ -727,14 +727,15 @@ GUARD(new_authors_of_a_floor_count_in_their_budget)
     assert_in_range(n1->authors.count, 2 + 1, 2 + 11);
 }
 
-/* Neither node lacks a number that the other has. */
-GUARD(floor_that_hides_an_own_fork_is_taken)
+/* Neither node lacks a number that the other has. n1 has written its branch again, and is about to
+ * take the floor that has the other one. */
+static void meet_floor_over_own_fork(bool has_value)
 {
     struct gossip_effects effects;
     struct peer *giver;
 
     halt(2);
-    OK(try_publish(n1, NULL, 2));
+    OK(try_publish(n1, has_value ? &(struct publish_terms){.key = "forgotten"} : NULL, 2));
     OK(gossip_node_take(n1, &effects));
     carry(n1, n2, MESSAGE_PART);
     prune_all_but(n2, 0);
@@ -759,7 +760,27 @@ GUARD(floor_that_hides_an_own_fork_is_taken)
     giver->shown = SHOWN_ALL;
     commit(n1);
     assert_int_equal(n1->stats.reissued, 1);
+}
+
+GUARD(floor_that_hides_an_own_fork_is_taken)
+{
+    meet_floor_over_own_fork(false);
     finish_floor();
+
+    /* After a proof, the floor is of use only if it has a value of the other branch. */
+    for (int has_value = 0; is_case(has_value, 2); has_value++) {
+        struct gossip_notice notice;
+        uint32_t self;
+
+        meet_floor_over_own_fork(has_value);
+        self = n1->self;
+        n1->self = 0;
+        prove_fork(n1, n1, 2);
+        n1->self = self;
+        commit(n1);
+        assert_int_equal(gap_work(n1, &notice), has_value);
+        assert_int_equal(n1->floor.marks.kept, has_value);
+    }
 }
 
 GUARD(only_an_own_fork_below_a_floor_opens_a_gap)

@@ -219,7 +219,7 @@ static void branch_of_an_absent_member_is_written_again(struct story *story)
 }
 ROOM_STORY(branch_of_an_absent_member_is_written_again)
 
-/* n1 has forked and is off. Its branch stays at n2, also after an eviction. */
+/* n1 has forked and is off. Its branch stays at n2, until an eviction ends the wait. */
 static void contested_events_wait_for_their_author(struct story *story)
 {
     struct world *world = begin(story, 3, 4 * MIB);
@@ -240,10 +240,12 @@ static void contested_events_wait_for_their_author(struct story *story)
     assert_true(story_stats(world, 1).contested >= 80);
     for (; try_write(world, 1, key, 0) == GOSSIP_OK; key[0]++)
         assert_true(key[0] < 'z');
+    world_run(world, 2 * ABSENT);
+    assert_int_equal(try_write(world, 1, key, 0), GOSSIP_ERR_FULL);
+    assert_int_equal(world_gossip(world, 1)->node->authors.cut->stored.floor, 0);
     assert_true(world_evict_by(world, 0, 2));
     world_run(world, STORY_MINUTE_MS);
-    assert_int_equal(try_write(world, 1, key, 0), GOSSIP_ERR_FULL);
-    assert_true(story_stats(world, 1).contested >= 80);
+    assert_int_equal(try_write(world, 1, key, 0), GOSSIP_OK);
     story_end(story);
 }
 ROOM_STORY(contested_events_wait_for_their_author)
@@ -423,6 +425,54 @@ static void patch_survives_crashes(struct story *story)
 }
 ROOM_STORY(patch_survives_crashes)
 
+/* n2 replaces a value, and fills n1 with events or with values. n3 has none of them when it evicts
+ * n2, so all are taken back. */
+static void eviction_frees_the_room(struct story *story)
+{
+    for (unsigned has_keys = 0; has_keys < 2; has_keys++) {
+        struct world *world = begin(story, 3, 4 * MIB);
+        char key[16];
+
+        story_puts(world, 0, "honest");
+        story_meet(world);
+        world_isolate(world, 2);
+        story_puts(world, 1, "stolen");
+        for (unsigned i = 0; i < (has_keys ? 95U : 70U); i++) {
+            snprintf(key, sizeof(key), "junk%u", i);
+            assert_int_equal(try_write(world, 1, has_keys ? key : NULL, 0), GOSSIP_OK);
+            world_run(world, STORY_SECOND_MS);
+        }
+        world_stop(world, 1);
+        assert_true(world_evict_by(world, 1, 2));
+        world_rejoin(world, 2);
+        world_run(world, 10 * STORY_MINUTE_MS);
+        write_values(world, 60);
+        write_events(world, 2 * MIB);
+        assert_true(world_run_until(world, story_in_step, 2 * STORY_MINUTE_MS));
+        assert_string_equal(story_values(world, 0), "honest");
+        assert_true(world_values_agree(world));
+        story_end(story);
+    }
+}
+ROOM_STORY(eviction_frees_the_room)
+
+/* One large event makes the log longer than its share, while the database is still small. */
+static void long_log_is_cut(struct story *story)
+{
+    static const char huge[GOSSIP_PAYLOAD_MAX];
+    struct world *world = story_begin_with(
+        story, 2, &(struct world_options){.store_max = 4 * MIB, .payload_max = sizeof(huge)});
+
+    story_meet(world);
+    world_stop(world, 1);
+    assert_true(world_publish(world, 0, huge, 120000));
+    assert_true(world_publish(world, 0, huge, sizeof(huge)));
+    write_until_full(world, 0);
+    assert_true(virtual_disk_size(world_disk(world, 0), "node.db-wal") <= MIB);
+    story_end(story);
+}
+ROOM_STORY(long_log_is_cut)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -436,6 +486,8 @@ int main(void)
         STORY_TEST(hot_key_fills_no_lone_node),
         STORY_TEST(pruning_gets_past_small_values),
         STORY_TEST(patch_survives_crashes),
+        STORY_TEST(eviction_frees_the_room),
+        STORY_TEST(long_log_is_cut),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

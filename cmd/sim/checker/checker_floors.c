@@ -205,8 +205,13 @@ static void check_pruned(struct checker *checker, unsigned number)
         }
         checker->stats.checks += 4;
         checker->stats.pruned++;
-        if (checker_is_cut(node, event->author, event->seq))
-            report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
+        if (checker_is_cut(node, event->author, event->seq)) {
+            uint64_t evicted = checker->history.authors[event->author].evicted;
+
+            if (!checker->is_forced || evicted == 0 || event->seq < evicted)
+                report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
+            continue; /* It must not excuse the loss of a value that it had replaced. */
+        }
         checker->stats.pruned_by_limit += checker->is_forced;
         if (!checker->is_forced)
             check_retention(checker, number, i, &newer);
