@@ -42,7 +42,9 @@ enum message_kind {
     MESSAGE_PIECE = 20,
     MESSAGE_REPORT_ASK = 21,
     MESSAGE_REPORT = 22,
-    MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this one. */
+    MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this and the following ones. */
+    MESSAGE_BRANCH_ASK = 24,
+    MESSAGE_BRANCH = 25,
     MESSAGE_KINDS,
 };
 

@@ -5,7 +5,9 @@
 
 #include "gossip/base/array.h"
 #include "gossip/base/bytes.h"
+#include "gossip/base/least.h"
 #include "gossip/history/branch.h"
+#include "gossip/members/route.h"
 #include "gossip/publish/originals.h"
 #include "gossip/state/outbox.h"
 
@@ -13,6 +15,7 @@ enum {
     ATTEMPTS_MAX = 10,
     FETCH_WINDOW = 262144,
     SEEK_AGAIN_MS = 60000,
+    DOUBLINGS_MAX = 8, /* Of that pause, for a way that leads through an older version. */
 };
 
 static struct branch_fetch *find_fetch(struct reissue *reissue, uint32_t author, uint32_t peer)
@@ -59,15 +62,36 @@ static void want_rest(const struct run *run, struct branch_fetch *fetch, struct 
     }
 }
 
+/* Without a pull, asks how much the member has. */
+static int ask_through(struct gossip_node *node, uint32_t next, struct branch_fetch *fetch,
+                       struct wire_bytes pull)
+{
+    struct route route = {.hops = ROUTE_HOPS,
+                          .holder = node->peers.items[fetch->peer]->certificate.node,
+                          .author = node->authors.items[fetch->author]->stored.id,
+                          .seq = node->authors.items[fetch->author]->stored.cut};
+
+    if (fetch->request == 0)
+        random_bytes(&node->random, (uint8_t *)&fetch->request, sizeof(fetch->request));
+    route.request = fetch->request;
+    fetch->due_ms += 2 * peer_patience(node->peers.items[next]);
+    return route_send(node, next, MESSAGE_BRANCH_ASK, &route, pull);
+}
+
 static int ask(struct gossip_node *node, struct branch_fetch *fetch)
 {
     const struct author *author = node->authors.items[fetch->author];
+    uint32_t next = route_next_hop(node, fetch->peer);
     uint8_t bytes[GOSSIP_PLAIN_MAX];
     uint8_t seq[8];
     size_t size;
 
     judge_window(fetch);
     fetch->due_ms = node->now_ms + 2 * peer_patience(node->peers.items[fetch->peer]);
+    if (next != fetch->peer)
+        fetch->window = GOSSIP_WINDOW_BYTES_MIN;
+    if (fetch->stage == BRANCH_ASKING && next != fetch->peer)
+        return ask_through(node, next, fetch, (struct wire_bytes){0});
     if (fetch->stage == BRANCH_ASKING) {
         struct wire_hashes_ask message = {.author = author->stored.id, .seqs = {seq, sizeof(seq)}};
 
@@ -89,7 +113,9 @@ static int ask(struct gossip_node *node, struct branch_fetch *fetch)
             want_rest(run, fetch, want);
         size = wire_encode_pull(&message, bytes, sizeof(bytes) - 1);
         assert(size > 0);
-        return node_send(node, fetch->peer, MESSAGE_PULL, bytes, size);
+        return next == fetch->peer
+                   ? node_send(node, next, MESSAGE_PULL, bytes, size)
+                   : ask_through(node, next, fetch, (struct wire_bytes){bytes, size});
     }
 }
 
@@ -113,18 +139,29 @@ static int add_fetch(struct reissue *reissue, uint32_t author, uint32_t peer,
     return GOSSIP_OK;
 }
 
+static void seek_at(struct reissue *reissue, uint64_t ms)
+{
+    reissue->seek_ms = reissue->seek_ms == 0 ? ms : least(reissue->seek_ms, ms);
+}
+
 static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
 {
     struct reissue *reissue = &node->reissue;
     const struct author *author = node->authors.items[number];
     struct branch_fetch *fetch = find_fetch(reissue, number, peer);
+    bool is_far = node->peers.items[peer]->state != GOSSIP_PEER_ALIVE;
     struct lineage *lineage;
     struct chain chain;
     int error;
 
     if (fetch != NULL && fetch->cut == author->stored.cut)
         return GOSSIP_OK;
-    if (reissue->fetching == REISSUE_FETCHES_MAX &&
+    if (is_far && fetch != NULL && fetch->failures > 0 && fetch->due_ms > node->now_ms) {
+        seek_at(reissue, fetch->due_ms);
+        return GOSSIP_OK;
+    }
+    /* Far members may not answer, so they leave half of the places to neighbours. */
+    if (reissue->fetching >= (size_t)REISSUE_FETCHES_MAX >> is_far &&
         (fetch == NULL || fetch->stage == BRANCH_DONE)) {
         reissue->seeks = true; /* Try again when one of the fetches is done. */
         return GOSSIP_OK;
@@ -142,6 +179,7 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
                                    .peer = peer,
                                    .cut = author->stored.cut,
                                    .known = fetch->known,
+                                   .failures = fetch->failures,
                                    .stage = BRANCH_ASKING,
                                    .is_settled = fetch->known == author->stored.cut,
                                    .chain = chain,
@@ -164,8 +202,7 @@ int branch_fetches_begin(struct gossip_node *node)
             continue;
         }
         for (uint32_t j = 0; j < node->peers.count; j++) {
-            int error = node->peers.items[j]->state == GOSSIP_PEER_ALIVE ? begin_fetch(node, i, j)
-                                                                         : GOSSIP_OK;
+            int error = route_next_hop(node, j) != NO_PEER ? begin_fetch(node, i, j) : GOSSIP_OK;
 
             if (error < 0)
                 return error;
@@ -241,6 +278,13 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
         settle(&node->reissue, fetch);
     }
     return true;
+}
+
+bool reissue_has_asked(struct gossip_node *node, uint32_t author, uint32_t peer, uint64_t request)
+{
+    const struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
+
+    return fetch != NULL && request != 0 && fetch->request == request;
 }
 
 bool reissue_wants(const struct gossip_node *node, uint32_t author, uint32_t peer, uint64_t first)
@@ -332,16 +376,24 @@ int branch_fetches_go_on(struct gossip_node *node)
 
     for (size_t i = 0; i < reissue->fetch_count; i++) {
         struct branch_fetch *fetch = &reissue->fetches[i];
-        bool is_alive = node->peers.items[fetch->peer]->state == GOSSIP_PEER_ALIVE;
+        bool is_reached = route_next_hop(node, fetch->peer) != NO_PEER;
         int error;
 
-        if (fetch->stage == BRANCH_DONE || (is_alive && fetch->due_ms > node->now_ms))
+        if (fetch->stage == BRANCH_DONE || (is_reached && fetch->due_ms > node->now_ms))
             continue;
-        if (!is_alive || fetch->attempts >= ATTEMPTS_MAX) {
+        if (is_reached && fetch->request != 0 && fetch->attempts >= ATTEMPTS_MAX) {
+            end_fetch(reissue, fetch);
+            fetch->cut = 0;
+            fetch->due_ms =
+                node->now_ms + ((uint64_t)SEEK_AGAIN_MS << least(fetch->failures++, DOUBLINGS_MAX));
+            seek_at(reissue, fetch->due_ms);
+            continue;
+        }
+        if (!is_reached || fetch->attempts >= ATTEMPTS_MAX) {
             /* If the peer is gone, the fetch begins again when we meet the peer; if it does not
              * answer, after SEEK_AGAIN_MS. */
-            if (is_alive && reissue->seek_ms == 0)
-                reissue->seek_ms = node->now_ms + SEEK_AGAIN_MS;
+            if (is_reached)
+                seek_at(reissue, node->now_ms + SEEK_AGAIN_MS);
             end_fetch(reissue, fetch);
             reissue->fetches[i--] = reissue->fetches[--reissue->fetch_count];
             continue;

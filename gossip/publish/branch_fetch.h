@@ -9,7 +9,7 @@
 
 #include "gossip/state/state.h"
 
-/* Asks each peer that is alive for the branches that it was not asked for yet. */
+/* Asks each member that it can reach for the branches that it was not asked for yet. */
 int branch_fetches_begin(struct gossip_node *node);
 
 /* Asks again where that is due, and gives up peers that do not answer. */

@@ -75,6 +75,13 @@ static bool has_shown(const struct gossip_node *node, const struct peer *peer)
     return peer->shown >= (node->reissue.has_forgotten_put ? SHOWN_ALL : SHOWN_OWN);
 }
 
+/* Such a node cannot fetch its earlier copies, so its wait must not end. But a floor that replaces
+ * our branch waits for the copies. */
+static bool lacks_room(const struct gossip_node *node)
+{
+    return (node->space.is_at_limit || node->space.lacks_floor) && !node->reissue.has_diverged;
+}
+
 /*
  * Whether the node may write now, because it has learnt what it wrote again before.
  *
@@ -105,6 +112,8 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
             *ret_is_alone = false;
         if (is_alive && has_shown(node, peer))
             continue;
+        if (is_alive && lacks_room(node))
+            return false;
         waits = true;
         until_ms = most(until_ms, peer_until_ms);
     }
@@ -129,7 +138,7 @@ static void learn(struct gossip_node *node, bool is_alone)
         node->reissue.learn_ms = 0;
         return;
     }
-    if (node->reissue.learn_ms == 0)
+    if (node->reissue.learn_ms <= node->now_ms)
         node->reissue.learn_ms = node->now_ms + LEARN_MS;
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];

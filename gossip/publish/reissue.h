@@ -49,12 +49,14 @@ struct branch_fetch {
     } stage;
     bool is_settled; /* The peer knew that cut when the fetch began: its branch is complete. */
     uint64_t have;
+    uint64_t request;        /* Of the questions that others pass on; 0: there were none. */
     struct chain chain;      /* The branch is verified up to here. */
     struct lineage *lineage; /* NULL when the fetch is done. */
     uint32_t window;         /* Bytes to ask for at once. */
     uint32_t asked;          /* Bytes of the last request; 0: unknown. */
     uint32_t arrived;        /* Bytes that arrived since that request. */
     unsigned attempts;       /* Requests in a row that brought nothing. */
+    unsigned failures; /* Fetches through others without an end. The next one waits until due_ms. */
     uint64_t due_ms;
 };
 
@@ -107,6 +109,9 @@ void reissue_shown(struct gossip_node *node, uint32_t peer, uint32_t author, uin
  * the cut since we asked for its branch, we ask again: the branch may have grown in between. */
 void reissue_knows(struct gossip_node *node, uint32_t peer, uint32_t author);
 void reissue_knows_all(struct gossip_node *node, uint32_t peer, const struct digest_path *path);
+
+/* Whether we have asked this peer through others, with this number. */
+bool reissue_has_asked(struct gossip_node *node, uint32_t author, uint32_t peer, uint64_t request);
 
 /* Whether we want runs of this own author from this peer, although they are behind the cut. */
 bool reissue_wants(const struct gossip_node *node, uint32_t author, uint32_t peer, uint64_t first);

@@ -146,8 +146,9 @@ struct flows {
     struct flow *first; /* Those that have work. */
     struct flow *last;
     uint64_t due_ms;
-    size_t bytes;     /* Of the memory of all. */
-    uint64_t rate_us; /* When options.rate_max allows the next part. */
+    size_t bytes;      /* Of the memory of all. */
+    uint64_t rate_us;  /* When options.rate_max allows the next part. */
+    uint64_t burst_us; /* The same for messages outside the flows, which get half of that rate. */
 };
 
 /* Searches for the first event where a peer's chain of an author differs from ours: forks.c. An
@@ -174,6 +175,8 @@ struct goals {
         enum fill_stage saved;
         enum supply supply;
         uint64_t limited_until_ms; /* A new node waits so long for limited members; 0: none. */
+        uint64_t drained_ms; /* Since then no member seems to have more. Far word is old, so it must
+                                last. */
         bool is_offline;
     } readiness;
 };

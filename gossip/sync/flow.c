@@ -172,6 +172,22 @@ bool flows_may_send(const struct gossip_node *node)
     return node->flows.rate_us / 1000 <= node->now_ms;
 }
 
+bool flows_take_burst(struct gossip_node *node, size_t size)
+{
+    struct flows *flows = &node->flows;
+    uint64_t rate = node->options.rate_max;
+    uint64_t now_us = node->now_ms * 1000;
+    uint64_t cost_us = rate == 0 ? 0 : (size + BOX_OVERHEAD) * 1000000 / rate;
+
+    if (rate == 0)
+        return true;
+    if (flows->burst_us > now_us + UINT64_C(1000000) * 3 * GOSSIP_WINDOW_BYTES_MIN / rate)
+        return false;
+    flows->burst_us = most(flows->burst_us, now_us) + 2 * cost_us;
+    flows->rate_us = most(flows->rate_us, now_us) + cost_us;
+    return true;
+}
+
 /* ---- Acks. ---- */
 
 static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)

@@ -77,6 +77,9 @@ void flows_clear(struct gossip_node *node);
 bool flows_have_room(const struct gossip_node *node);
 bool flows_may_send(const struct gossip_node *node);
 
+/* Counts a message outside the flows to that rate. Returns false if the rate has no room for it. */
+bool flows_take_burst(struct gossip_node *node, size_t size);
+
 /* Ends the answer that is being sent to peer, if there is one. With a request other than 0, another
  * begins. NOMEM, as all functions below. */
 int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t request);

@@ -256,11 +256,8 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct a
     uint64_t before = 0;
     size_t size;
 
-    /* We cannot serve a branch whose beginning is pruned. Its owner would ask for ever. */
     if (author != NULL)
-        hashes.have = shows_all && !author_is_contested(author, author->stored.floor)
-                          ? author->stored.have
-                          : author_have(author);
+        hashes.have = shows_all ? serve_branch_end(author) : author_have(author);
     hashes.entries.data = entries;
     for (size_t i = 0; i < ask->seqs.size; i += SEQ_SIZE) {
         uint64_t seq = get_fixed(ask->seqs.data + i, SEQ_SIZE);

@@ -315,6 +315,27 @@ static struct peer *choose_explored(struct gossip_node *node, const struct peer 
     return chosen;
 }
 
+/* A second neighbour, whatever it has said that it hears: that news may be old. Behind NATs, only
+ * the way to the gateway is surely open. */
+static struct peer *choose_other(struct gossip_node *node, struct peer *first)
+{
+    struct peer *chosen = first;
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *neighbour = node->peers.items[node->peers.met[i]];
+
+        if (neighbour == first || !may_ask(neighbour))
+            continue;
+        if (node->now_ms < node->peers.hearing.gateway_ms &&
+            neighbour->number == node->peers.hearing.gateway)
+            return neighbour;
+        if (random_below(&node->random, ++count) == 0)
+            chosen = neighbour;
+    }
+    return chosen;
+}
+
 /* Asks the informants of members that we do not hear, and one more neighbour if some member has
  * none. With only_doubts, leaves out the members that are known to have all. */
 static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, bool only_doubts)
@@ -343,6 +364,9 @@ static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, 
     if (explored == NULL)
         return GOSSIP_OK;
     error = ask(node, explored, scope, hops);
+    if (error >= 0 && !only_doubts &&
+        (scope == SCOPE_ALL || node->now_ms < node->peers.hearing.gateway_ms))
+        error = ask(node, choose_other(node, explored), scope, hops);
     if (error < 0 || !explored->spread.hears_only || unknown->heard ||
         spread_hears(&explored->spread, unknown->certificate.node))
         return error;
@@ -671,6 +695,8 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
         /* The first report names no authors, so another follows soon. */
         if (is_first)
             reports_soon(node);
+        if (!is_informant)
+            reissue_met(node);
         if (was_absent || (is_first && told->age_ms > 0))
             spread_pass_on_return(node, neighbour->certificate.node);
         *reported = (struct reported){heard_ms, fresh_ms, neighbour->number, reported->boot};

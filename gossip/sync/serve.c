@@ -28,6 +28,7 @@ enum {
      */
     FLOW_READ = 65536,
     FLOW_PARTS = 1 << 18,
+    ROUTED_PARTS = 2 * GOSSIP_WINDOW_BYTES_MIN / PART_ROOM,
 };
 
 static int by_delivery(const void *a, const void *b)
@@ -216,7 +217,11 @@ static int send_slices(struct gossip_node *node, const struct window *window, ui
         }
         size = wire_encode_part(&part, message, sizeof(message) - 1);
         assert(size > 0);
-        for (size_t j = 0; j < peer_count && error >= 0; j++)
+        if (window->route != NULL && slice->record == NULL &&
+            flows_take_burst(node, ROUTE_SIZE + size))
+            error = route_send(node, peers[0], MESSAGE_BRANCH, window->route,
+                               (struct wire_bytes){message, size});
+        for (size_t j = 0; j < peer_count && error >= 0 && window->route == NULL; j++)
             error = flow_add_part(node, node->peers.items[peers[j]], request, slice->offset == 0,
                                   (struct wire_bytes){message, size});
     }
@@ -536,6 +541,42 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
     if (*ret_error >= 0)
         *ret_error = serve_window(node, peer->flow, &copy);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* We cannot serve a branch whose beginning is pruned. Its owner would ask for ever. */
+uint64_t serve_branch_end(const struct author *author)
+{
+    return author_is_contested(author, author->stored.floor) ? author_have(author)
+                                                             : author->stored.have;
+}
+
+enum gossip_verdict serve_branch(struct gossip_node *node, uint32_t peer, const struct route *route,
+                                 const struct wire_want *want, int *ret_error)
+{
+    struct window window = {.node = node, .route = route, .offer_count = 1};
+    struct offer *offer = &window.offers[0];
+    uint32_t room = GOSSIP_WINDOW_BYTES_MIN;
+    bool has_gaps = want->gap_count > 0;
+    int error;
+
+    if (!serve_may_answer(node) || !serve_may_read(node, peer))
+        return GOSSIP_DATAGRAM_LIMITED;
+    *offer = (struct offer){.window = &window,
+                            .author = authors_find(&node->authors, route->author),
+                            .want = want,
+                            .shows_all = true};
+    error = window_collect(&window, offer, has_gaps ? OFFER_EVENTS + 1 : 1, GOSSIP_RUN_SIZE_MAX);
+    if (error >= 0)
+        error = window_choose(&window, GOSSIP_WINDOW_EVENTS, room, &(size_t){0});
+    if (error >= 0)
+        error =
+            has_gaps ? window_add_gaps(&window, offer, &room) : window_add_offer(&window, offer);
+    /* Of a longer run, the owner then asks for the gaps. */
+    window.slice_count = (size_t)least(window.slice_count, ROUTED_PARTS);
+    *ret_error = error < 0 ? error : send_slices(node, &window, 0, &peer, 1);
+    serve_note_read(node, peer, window.read_bytes);
+    window_clear(&window);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 

@@ -4,10 +4,19 @@
 #ifndef GOSSIP_SERVE_H
 #define GOSSIP_SERVE_H
 
+#include "gossip/members/route.h"
 #include "gossip/state/state.h"
 
 enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
                                const struct wire_pull *pull, int *ret_error);
+
+/* The last event that the author's own key can get here, also behind a cut. */
+uint64_t serve_branch_end(const struct author *author);
+
+/* Sends a small window of a branch to peer, which passes it on. The route's author must be known.
+ */
+enum gossip_verdict serve_branch(struct gossip_node *node, uint32_t peer, const struct route *route,
+                                 const struct wire_want *want, int *ret_error);
 
 /* Queues the next window of the answer that flows to peer. IO, DAMAGED, NOMEM. */
 int serve_rest(struct gossip_node *node, uint32_t peer);

@@ -367,11 +367,11 @@ static int cut_stream(struct window *window, const struct slice *run, uint32_t s
 {
     while (start < end) {
         struct slice slice = *run;
-        uint32_t room = PART_ROOM;
+        uint32_t room = PART_ROOM - (window->route == NULL ? 0 : ROUTE_SIZE);
         int error;
 
         slice.offset = start;
-        slice.introduces = start == 0 && run->first == 1;
+        slice.introduces = start == 0 && run->first == 1 && window->route == NULL;
         if (start == 0)
             room -= PREVIOUS_FIELD;
         if (slice.introduces)

@@ -7,6 +7,7 @@
 #define GOSSIP_WINDOW_H
 
 #include "gossip/base/arena.h"
+#include "gossip/members/route.h"
 #include "gossip/state/state.h"
 
 enum {
@@ -72,6 +73,7 @@ struct slice {
 
 struct window {
     struct gossip_node *node;
+    const struct route *route; /* Stands before each part; NULL: nothing does. */
     struct offer offers[GOSSIP_WANTS_MAX];
     size_t offer_count;
     struct signed_record *witnesses[GOSSIP_WANTS_MAX]; /* Proofs in place of missing seals. */

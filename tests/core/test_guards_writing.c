@@ -1018,6 +1018,46 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     assert_int_equal(n1->reissue.issued_count, 2);
 }
 
+GUARD(copy_waits_while_earlier_ones_have_no_room)
+{
+    enum { HAS_ROOM, AT_LIMIT, LACKS_FLOOR, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct chain chain = begin_fetch(2);
+
+        fetch_put(&chain, n1->hlc);
+        n1->space.is_at_limit = why == AT_LIMIT;
+        n1->space.lacks_floor = why == LACKS_FLOOR;
+        OK(reissue_time(n1));
+        pass(n1, STORY_MINUTE_MS);
+        OK(reissue_time(n1));
+        assert_int_equal(n1->stats.reissued, why == HAS_ROOM);
+        assert_true(reissue_deadline(n1) > n1->now_ms);
+    }
+}
+
+GUARD(far_members_that_never_answer_hold_nothing_up)
+{
+    uint64_t began_ms;
+
+    begin_fetch(1);
+    for (unsigned i = 1; i <= REISSUE_FETCHES_MAX + 1; i++) {
+        add_member(n1, (uint8_t)i, 0);
+        n1->peers.items[i]->reported.fresh_ms = UINT64_MAX;
+    }
+    reissue_met(n1);
+    OK(reissue_time(n1));
+    assert_int_equal(n1->reissue.fetching, REISSUE_FETCHES_MAX / 2);
+    for (began_ms = n1->now_ms; n1->reissue.fetching > 0 || n1->reissue.seeks; lose_mail()) {
+        assert_true(n1->now_ms - began_ms < STORY_HOUR_MS);
+        pass(n1, STORY_SECOND_MS);
+        OK(reissue_time(n1));
+    }
+    pass(n1, n1->reissue.seek_ms - n1->now_ms);
+    OK(reissue_time(n1));
+    assert_true(n1->reissue.fetching > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1055,6 +1095,8 @@ int main(void)
         GUARD_TEST(forgotten_put_stays_in_doubt),
         GUARD_TEST(stored_put_is_replaced_only_by_an_own_write),
         GUARD_TEST(each_event_behind_an_own_cut_waits_once),
+        GUARD_TEST(copy_waits_while_earlier_ones_have_no_room),
+        GUARD_TEST(far_members_that_never_answer_hold_nothing_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

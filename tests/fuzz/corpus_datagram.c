@@ -196,6 +196,10 @@ static void write_rare_messages(const char *directory)
     add_bytes(program, &size, MESSAGE, (const uint8_t[8 + 16]){MESSAGE_RECORD_SEARCH, [6] = 1, 1},
               24);
     write_program(directory, "search", program, size);
+    size = 0;
+    for (uint8_t kind = MESSAGE_BRANCH_ASK; kind <= (uint8_t)MESSAGE_BRANCH; kind++)
+        add_bytes(program, &size, MESSAGE, (const uint8_t[50]){kind, 1, [49] = 1}, 50);
+    write_program(directory, "branch", program, size);
 }
 
 static void write_with_partner(const char *directory)

@@ -555,6 +555,34 @@ static void counts_are_of_commits(struct story *story)
     story_end(story);
 }
 
+/* The nodes form a line, and only its far end has the branch that the owner has forgotten. */
+static void holder_is_behind_others(struct story *story)
+{
+    static const uint8_t large[60000];
+    struct world *world = story_begin(story, 4);
+
+    begin_at_trunk(world);
+    story_part_all(world);
+    story_link(world, 0, 3);
+    story_tells(world, 0, "first");
+    assert_true(world_publish(world, 0, large, sizeof(large)));
+    for (unsigned i = 0; i < 100; i++)
+        assert_true(world_publish(world, 0, large, 10));
+    story_await(world, 3, 0, 103);
+    go_back_and_fork(world, "mine");
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = 20, .loss_ppm = story->seed % 2 * 50000});
+    story_link(world, 0, 1);
+    story_link(world, 1, 2);
+    story_await(world, 2, 0, 2);
+    story_link(world, 2, 3);
+    world_run(world, 10 * STORY_MINUTE_MS);
+    assert_int_equal(story_stats(world, 0).reissued, 103);
+    assert_true(world_agrees(world));
+    story_end(story);
+}
+
 STORY_OF_DISKS(clone_is_noticed)
 STORY_OF_DISKS(counts_are_of_commits)
 STORY_OF_DISKS(counts_stay)
@@ -569,6 +597,7 @@ STORY_OF_DISKS(owner_forgets_it_alone)
 STORY_OF_DISKS(branch_over_a_slow_link)
 STORY_OF_DISKS(owner_writes_it_again)
 STORY_OF_DISKS(owner_meets_the_unknowing_first)
+STORY_OF_DISKS(holder_is_behind_others)
 
 int main(int argc, char **argv)
 {
@@ -587,6 +616,7 @@ int main(int argc, char **argv)
         STORY_TEST(branch_over_a_slow_link),
         STORY_TEST(owner_writes_it_again),
         STORY_TEST(owner_meets_the_unknowing_first),
+        STORY_TEST(holder_is_behind_others),
     };
 
     if (argc > 1)

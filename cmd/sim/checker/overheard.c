@@ -12,6 +12,7 @@
 #include "cmd/sim/checker/checker_state.h"
 #include "cmd/base/allocate.h"
 #include "gossip/base/bytes.h"
+#include "gossip/members/route.h"
 
 enum {
     BOX_NONCE_OFFSET = GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_NONCE_SIZE,
@@ -373,6 +374,12 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
     case MESSAGE_TREE:
         hear_tree(overheard, plain + 1, size - 1);
         break;
+    case MESSAGE_BRANCH: /* A node that passes one on does not hold its events. */
+        if (plain[1] != ROUTE_HOPS || size <= 1 + ROUTE_SIZE)
+            break;
+        plain += ROUTE_SIZE;
+        size -= ROUTE_SIZE;
+        __attribute__((fallthrough));
     case MESSAGE_PART:
         overheard->kind = "part";
         if (!wire_decode_part(&checker->arena, plain + 1, size - 1, &part))
