@@ -213,12 +213,28 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
     return verdict;
 }
 
+/* Tells the peer that we watch who has lost it. A NAT may have closed the way, and only the node
+ * behind it can open that again. */
+static int tell_sought(struct gossip_node *node, const struct peer *sought,
+                       const struct peer *asker)
+{
+    uint8_t entry[ENTRY_SIZE];
+    struct wire_addresses addresses = {.entries = {entry, sizeof(entry)},
+                                       .ask = {sought->certificate.node, GOSSIP_ID_SIZE}};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+
+    write_entry(asker, &asker->address, entry);
+    return node_send(node, sought->number, MESSAGE_ADDRESSES, message,
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+}
+
 /* Answers where nodes are. For nodes that we hear, sends their address. For others, sends an
  * address that we got from a node that hears them. We never pass on hearsay: a wrong address would
  * go round for ever. */
 static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire_bytes *ask)
 {
     uint8_t entries[2][(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
+    const struct peer *sought = NULL;
     size_t sizes[2] = {0};
     int error;
 
@@ -228,6 +244,8 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
         const struct target *target = other == NULL ? NULL : target_of(node, number);
 
+        if (is_heard && number == node->turns.watched && other->searches && other->missed == 0)
+            sought = other;
         if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE ||
             (is_heard ? !suspicion_vouch(node, other, peer) : target == NULL || target->is_hearsay))
             continue;
@@ -239,6 +257,8 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         }
     }
     error = send_entries(node, peer, MESSAGE_ADDRESSES, entries[true], sizes[true]);
+    if (error >= 0 && sought != NULL)
+        error = tell_sought(node, sought, node->peers.items[peer]);
     return error < 0 ? error
                      : send_entries(node, peer, MESSAGE_HEARSAY, entries[false], sizes[false]);
 }
@@ -251,6 +271,11 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
 
     if (!wire_decode_addresses(&node->arena, message.data, message.size, &addresses))
         return GOSSIP_DATAGRAM_MALFORMED;
+    if (addresses.ask.size == GOSSIP_ID_SIZE && addresses.entries.size == ENTRY_SIZE &&
+        memcmp(addresses.ask.data, node->identity->node, GOSSIP_ID_SIZE) == 0) {
+        liveness_note_sought(node, peers_find_node(&node->peers, addresses.entries.data));
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
     for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
         enum gossip_verdict taken =
             take_entry(node, node->peers.items[peer], addresses.entries.data + i, ret_error);

@@ -79,6 +79,17 @@ static void note_lapse(struct gossip_node *node, const struct peer *peer)
     }
 }
 
+void liveness_note_sought(struct gossip_node *node, uint32_t seeker)
+{
+    struct peer *peer = seeker == NO_PEER ? NULL : node->peers.items[seeker];
+
+    if (peer == NULL || peer->state != GOSSIP_PEER_ALIVE ||
+        node->now_ms - peer->heard_ms < KEEP_LEAST_MS)
+        return;
+    note_lapse(node, peer);
+    peer_want_exchange(&node->peers, peer);
+}
+
 void liveness_note_met(struct gossip_node *node, struct peer *peer)
 {
     if (suspicion_is_indirect(node, peer)) {
