@@ -73,7 +73,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
     walk_mark(exchange);
     record_search_mark(exchange);
-    readiness_tell(node, exchange);
+    readiness_tell(node, peer, exchange);
     goals_ask(node, peer, exchange);
     digest.exchange = exchange;
     peer_begin_exchange(peer);

@@ -17,10 +17,63 @@ enum { EARLY_MS = 3000, PATIENCE_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
 static const char name[] = "stage";
 static const char *const words[] = {
     [FILL_NEW] = "anew", [FILL_BEGUN] = "fill", [FILL_NEVER] = "none"};
+static const char drained_word[] = "same";
+static const char waiting_word[] = "wait";
 
-void readiness_tell(const struct gossip_node *node, uint8_t exchange[GOSSIP_NONCE_SIZE])
+/* Busy nodes are seldom in step. */
+static bool keeps_up(const struct gossip_node *node, const struct peer *peer)
 {
-    if (node->goals.readiness.stage != FILL_DONE)
+    return peer->in_step || (peer->state == GOSSIP_PEER_ALIVE && peer->goal.reached > 0 &&
+                             gap_state(node, peer) == GOSSIP_GAP_NONE &&
+                             lacks_judge_ours(node, peer) <= GOSSIP_PROGRESS_FOLLOWING);
+}
+
+/* Whether no member on our side of peer has more than we do. This word spreads from the ends of a
+ * line, where no node hears all members. */
+static bool is_drained(const struct gossip_node *node, const struct peer *peer)
+{
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *other = node->peers.items[node->peers.current[i]];
+
+        if (other == peer || other->state != GOSSIP_PEER_ALIVE || other->stage == FILL_NEVER)
+            continue;
+        if (!keeps_up(node, other) ||
+            !(other->is_drained ||
+              (spread_hears(&peer->spread, other->certificate.node) && peer->spread.id_count > 0)))
+            return false;
+    }
+    return true;
+}
+
+/* Whether we have nodes to join, and know of none yet whether it is new. A new peer must then not
+ * take the two of us for a new cluster. */
+static bool awaits_join(const struct gossip_node *node, const struct peer *peer)
+{
+    bool has_addresses = false;
+    bool has_joins = false;
+
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        const struct target *target = &node->peers.targets[i];
+
+        has_addresses |= target->configured;
+        if (!target->configured || target->is_self)
+            continue;
+        if (address_equal(&target->address, &peer->address) || target->peer == peer->number ||
+            (target->peer != NO_PEER && node->peers.items[target->peer]->stage == FILL_NEW))
+            return false;
+        has_joins = true;
+    }
+    return has_addresses ? has_joins : node->options.joins_awaited > 0;
+}
+
+void readiness_tell(const struct gossip_node *node, const struct peer *peer,
+                    uint8_t exchange[GOSSIP_NONCE_SIZE])
+{
+    if (node->goals.readiness.stage == FILL_BEGUN && is_drained(node, peer))
+        memcpy(exchange + WORD_OFFSET, drained_word, WORD_SIZE);
+    else if (node->goals.readiness.stage == FILL_NEW && awaits_join(node, peer))
+        memcpy(exchange + WORD_OFFSET, waiting_word, WORD_SIZE);
+    else if (node->goals.readiness.stage != FILL_DONE)
         memcpy(exchange + WORD_OFFSET, words[node->goals.readiness.stage], WORD_SIZE);
 }
 
@@ -36,6 +89,10 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
         if (i != FILL_DONE && memcmp(exchange + WORD_OFFSET, words[i], WORD_SIZE) == 0)
             stage = i;
     }
+    peer->is_drained = memcmp(exchange + WORD_OFFSET, drained_word, WORD_SIZE) == 0;
+    peer->awaits_join = memcmp(exchange + WORD_OFFSET, waiting_word, WORD_SIZE) == 0;
+    if (peer->is_drained || peer->awaits_join)
+        stage = peer->is_drained ? FILL_BEGUN : FILL_NEW;
     /* What it has listed before may have been only a part. */
     if (stage == FILL_DONE && peer->stage != FILL_DONE && !peer->in_step &&
         node->goals.readiness.stage < FILL_DONE)
@@ -47,9 +104,11 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
 struct tally {
     size_t members;
     size_t in_step;
+    size_t drained; /* Neighbours that are drained, and the members behind them. */
     size_t awaited; /* They are heard, and have yet to say what they have. */
     size_t ahead;   /* They have shown events that are missing here, */
     size_t stuck;   /* or events that do not come. */
+    size_t forked;  /* Of the stuck ones, those on another side of a fork. */
     size_t reached;
     bool has_source;  /* One of those that are reached has had all values. */
     bool has_elder;   /* One that is heard is not new. */
@@ -66,6 +125,14 @@ static bool has_shown_floor(const struct gossip_node *node, const struct peer *p
     enum gossip_gap gap = gap_state(node, peer);
 
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
+}
+
+/* The owner of a fork needs some time for it. Its own node waits until it is done. */
+static bool awaits_mending(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_differ_in_own(node, peer) ||
+           (holdings_differ(node, peer) &&
+            node->now_ms - peer->holdings.differs_ms < 3 * PATIENCE_MS);
 }
 
 static bool is_bringing(const struct gossip_node *node, const struct peer *peer)
@@ -97,6 +164,17 @@ static bool is_believed(const struct gossip_node *node, const struct peer *peer,
     return is;
 }
 
+/* A limited member is not believed about others. */
+static bool has_no_more(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct peer *informant = node->peers.items[peer->reported.informant];
+
+    if (peer->state == GOSSIP_PEER_ALIVE)
+        return keeps_up(node, peer) && peer->is_drained;
+    return absence_is_indirect(node, peer) && keeps_up(node, informant) &&
+           !coverage_is_limited(informant);
+}
+
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
 {
     bool has_answered = peer->goal.answered > 0 || peer->in_step;
@@ -107,6 +185,7 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     if (peer->stage == FILL_NEVER)
         return;
     tally->members++;
+    tally->drained += has_no_more(node, peer);
     if (peer->state != GOSSIP_PEER_ALIVE)
         return;
     tally->in_step += peer->in_step;
@@ -118,14 +197,16 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
         (peer->stage == FILL_UNKNOWN || !(peer->in_step || goals_has_start(node, peer))))
         return;
     if (!has_answered ||
-        (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE)) {
+        (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE &&
+         (peer->in_step || goals_has_start(node, peer) || peer->goal.count == 0))) {
         await(node, peer, is_bringing(node, peer) ? 0 : until_ms, &tally->awaited);
     } else if (peer->in_step || goals_has_start(node, peer)) {
         tally->reached++;
         tally->has_source |= peer->stage == FILL_DONE && is_believed(node, peer, tally);
     } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK &&
-               !has_shown_floor(node, peer)) {
+               !has_shown_floor(node, peer) && !awaits_mending(node, peer)) {
         tally->stuck++;
+        tally->forked += holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED;
     } else {
         await(node, peer, is_bringing(node, peer) || peer->goal.count > 0 ? 0 : until_ms,
               &tally->ahead);
@@ -144,8 +225,9 @@ static struct tally count_all(struct gossip_node *node)
         if (!target->configured || target->is_self)
             continue;
         tally.joins++;
-        tally.joined +=
-            target->peer != NO_PEER && node->peers.items[target->peer]->state == GOSSIP_PEER_ALIVE;
+        tally.joined += target->peer != NO_PEER &&
+                        node->peers.items[target->peer]->state == GOSSIP_PEER_ALIVE &&
+                        !node->peers.items[target->peer]->awaits_join;
     }
     if (!has_addresses)
         tally.joins = node->options.joins_awaited;
@@ -181,11 +263,15 @@ static bool is_kept_only_by_limited(const struct gossip_node *node, const struct
 /* Whether a node that lacks nothing of the peers that answer has all values. */
 static bool is_filled(const struct gossip_node *node, const struct tally *tally)
 {
+    const struct readiness *own = &node->goals.readiness;
+
     if (tally->has_source || is_kept_only_by_limited(node, tally))
         return true;
     /* No member is left that could have more. */
-    if (node->goals.readiness.stage == FILL_BEGUN)
-        return tally->in_step == tally->members && (tally->has_witness || tally->members == 0);
+    if (own->stage == FILL_BEGUN)
+        return (tally->in_step == tally->members ||
+                (own->drained_ms != 0 && node->now_ms - own->drained_ms >= 2 * PATIENCE_MS)) &&
+               (tally->has_witness || tally->members == 0);
     /* New nodes that find only each other are a new cluster, and so is one that writes alone. */
     if (tally->reached > 0)
         return tally->joined == tally->joins ||
@@ -216,8 +302,14 @@ static void judge(struct gossip_node *node, const struct tally *tally)
         own->stage = FILL_BEGUN;
     if (own->limited_until_ms == 0 && tally->has_limited && tally->has_met)
         own->limited_until_ms = node->now_ms + PATIENCE_MS;
-    /* One member that promises events and brings none must not stop all others. */
-    if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0)) {
+    if (tally->drained < tally->members)
+        own->drained_ms = 0;
+    else if (own->drained_ms == 0)
+        own->drained_ms = node->now_ms;
+    /* One member that promises events and brings none must not stop all others. Of the sides of a
+     * fork, the smaller one waits. */
+    if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0) ||
+        tally->forked > tally->reached) {
         own->supply = SUPPLY_LACKING;
         return;
     }

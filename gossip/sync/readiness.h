@@ -13,7 +13,8 @@ void readiness_load(struct gossip_node *node, const struct gossip_meta_record *m
 void readiness_start(struct gossip_node *node, bool is_offline);
 
 /* Writes our stage into the nonce of an exchange, and reads that of a peer. */
-void readiness_tell(const struct gossip_node *node, uint8_t exchange[GOSSIP_NONCE_SIZE]);
+void readiness_tell(const struct gossip_node *node, const struct peer *peer,
+                    uint8_t exchange[GOSSIP_NONCE_SIZE]);
 void readiness_note_opening(struct gossip_node *node, struct peer *peer,
                             const uint8_t exchange[GOSSIP_NONCE_SIZE]);
 

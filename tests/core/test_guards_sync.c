@@ -15,6 +15,7 @@
 #include "gossip/sync/goals.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/pull.h"
+#include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/receive.h"
 #include "gossip/sync/reports.h"
@@ -1788,6 +1789,124 @@ GUARD(only_the_address_of_an_expired_guest_is_forgotten)
     }
 }
 
+/* n4 has said that it does not hear n3. Its word that it does again was lost. */
+GUARD(neighbour_with_old_news_is_asked_too)
+{
+    uint8_t spread[64];
+
+    halt(4);
+    lose_n3();
+    tell(n4, n1, MESSAGE_SPREAD, spread,
+         wire_encode_spread(&(struct wire_spread){.misses = {n3->identity->node, GOSSIP_ID_SIZE}},
+                            spread, sizeof(spread)));
+    pass(n1, STORY_MINUTE_MS);
+    OK(reports_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_REPORT_ASK), 1);
+    assert_int_equal(count_sent(n1, n4, MESSAGE_REPORT_ASK), 1);
+}
+
+/* n1 has started, and is in step with n3. The events of n2 do not come. */
+GUARD(fork_is_no_empty_promise)
+{
+    enum { NO_FORK, SMALLER_SIDE, OWN_FORK, NEW_FORK, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *peer;
+
+        halt(3);
+        peer = peer_of(n1, n2);
+        put(n2, NULL);
+        peer->goal.reached = 0;
+        for (unsigned i = 0; i < 5; i++) {
+            lose_mail();
+            pass(n1, STORY_MINUTE_MS);
+            exchange(n1, n2);
+        }
+        if (why != NO_FORK)
+            holdings_note_difference(
+                n1, peer,
+                (struct gossip_dot){author_of(n1, why == OWN_FORK ? n1 : n2)->stored.number, 2});
+        pass(n1, why == NEW_FORK ? 0 : 5 * STORY_MINUTE_MS);
+        n1->goals.readiness.supply = SUPPLY_LACKING;
+        OK(readiness_time(n1));
+        assert_int_equal(n1->goals.readiness.supply,
+                         why >= OWN_FORK ? SUPPLY_LACKING : SUPPLY_SETTLED);
+    }
+}
+
+/* n1 has forked, and asks n3 through n2. */
+GUARD(question_for_a_branch_goes_only_forward)
+{
+    enum {
+        PASSED_ON,
+        NO_FORK,
+        OTHER_CUT,
+        LAST_HOP,
+        TOO_MANY_HOPS,
+        BACK,
+        NO_WAY,
+        HAS_LEFT,
+        NO_RATE,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct route route = {.hops = why == LAST_HOP ? 0 : ROUTE_HOPS + (why == TOO_MANY_HOPS),
+                              .request = REQUEST,
+                              .seq = why == OTHER_CUT ? 2 : 1};
+
+        halt(3);
+        route.holder = (why == BACK ? n1 : n3)->identity->node;
+        route.author = author_of(n1, n1)->stored.id;
+        if (why != NO_FORK)
+            prove_fork(n2, n1, 1);
+        if (why == NO_WAY)
+            peer_of(n2, n3)->state = GOSSIP_PEER_SILENT;
+        peer_of(n2, n1)->has_left = why == HAS_LEFT;
+        n2->options.rate_max = GOSSIP_RATE_LEAST;
+        n2->flows.burst_us = why == NO_RATE ? (n2->now_ms + STORY_MINUTE_MS) * 1000 : 0;
+        OK(route_send(n1, peer_of(n1, n2)->number, MESSAGE_BRANCH_ASK, &route,
+                      (struct wire_bytes){0}));
+        carry(n1, n2, MESSAGE_BRANCH_ASK);
+        assert_int_equal(count_sent(n2, NULL, MESSAGE_BRANCH_ASK), why == PASSED_ON);
+        if (why != PASSED_ON)
+            continue;
+        assert_int_equal(last_sent(n2, n3, MESSAGE_BRANCH_ASK).data[0], ROUTE_HOPS - 1);
+        prove_fork(n3, n1, 1);
+        prove_fork(n1, n1, 1);
+        commit(n1);
+        assert_int_equal(carry(n2, n3, MESSAGE_BRANCH_ASK), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(carry(n3, n2, MESSAGE_BRANCH), GOSSIP_DATAGRAM_ACCEPTED);
+        /* n1 waits for an answer of n3, but not for one with this number. */
+        assert_int_equal(carry(n2, n1, MESSAGE_BRANCH), GOSSIP_DATAGRAM_UNASKED);
+    }
+}
+
+GUARD(bursts_leave_half_of_the_rate)
+{
+    halt(2);
+    n1->options.rate_max = GOSSIP_RATE_LEAST;
+    for (unsigned second = 0; second < 60; second++) {
+        while (flows_take_burst(n1, 500))
+            continue;
+        pass(n1, STORY_SECOND_MS);
+    }
+    assert_true(flows_may_send(n1));
+}
+
+GUARD(first_node_stops_serving_at_an_answer_with_more)
+{
+    halt(2);
+    put(n2, NULL);
+    lose_mail();
+    peer_of(n1, n2)->goal.reached = 0;
+    peer_of(n1, n2)->stage = FILL_UNKNOWN;
+    n1->goals.readiness = (struct readiness){FILL_NEW, FILL_NEW, SUPPLY_SO_FAR};
+    exchange(n1, n2);
+    OK(readiness_time(n1));
+    assert_int_equal(n1->goals.readiness.supply, SUPPLY_LACKING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1859,6 +1978,11 @@ int main(void)
         GUARD_TEST(own_event_wakes_only_addresses_that_were_proven_or_configured),
         GUARD_TEST(own_event_wakes_three_addresses_at_most),
         GUARD_TEST(only_the_address_of_an_expired_guest_is_forgotten),
+        GUARD_TEST(neighbour_with_old_news_is_asked_too),
+        GUARD_TEST(fork_is_no_empty_promise),
+        GUARD_TEST(question_for_a_branch_goes_only_forward),
+        GUARD_TEST(bursts_leave_half_of_the_rate),
+        GUARD_TEST(first_node_stops_serving_at_an_answer_with_more),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

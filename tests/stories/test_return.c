@@ -11,6 +11,8 @@
 #include <cmocka.h>
 
 #include "gossip/library/host.h"
+#include "gossip/library/service.h"
+#include "gossip/members/absence.h"
 #include "gossip/membership.h"
 #include "gossip/view.h"
 
@@ -360,6 +362,117 @@ static void expired_member_may_return(struct story *story)
     story_end(story);
 }
 
+static void guest_of_an_idle_node_gets_its_whole_time(struct story *story)
+{
+    struct world *world = story_begin_with(story, 2, &(struct world_options){.stopped = true});
+    const struct gossip_node *node;
+
+    world_configure(world, 0, "period = 30s\n");
+    world_configure(world, 1, "");
+    world_start(world, 0);
+    world_run(world, 10 * MINUTE + 15500);
+    assert_int_equal(world_invite(world, 1, 0, GOSSIP_EXPIRE_AFTER(60)), GOSSIP_OK);
+    world_run(world, 1);
+    node = world_gossip(world, 0)->node;
+    assert_in_range(absence_ms(node, node->peers.items[0]), 0, 1);
+    story_end(story);
+}
+
+/* Four new nodes have a part when their source dies. None of them hears all others. */
+static void line_gets_ready_without_its_source(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 5, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
+
+    story_part_all(world);
+    world_start(world, 0);
+    write_bulk(world);
+    for (unsigned i = 1; i < 5; i++) {
+        story_link(world, i - 1, i);
+        world_introduce(world, i, i - 1);
+        world_start(world, i);
+        world_run(world, 1000);
+    }
+    story_await(world, 1, 0, 1);
+    world_stop(world, 0);
+    world_run(world, 20 * MINUTE);
+    for (unsigned i = 1; i < 5; i++)
+        assert_false(is_ready(world, i));
+    assert_true(world_remove(world, 0, 1, false));
+    for (unsigned i = 0; i < 300; i++, world_run(world, 1000))
+        story_tells(world, 1 + i % 4, "busy");
+    for (unsigned i = 1; i < 5; i++)
+        assert_true(is_ready(world, i));
+    story_end(story);
+}
+
+/* n2 gets a new key before it has met the node that it is to join. */
+static void own_former_key_is_no_member(struct story *story)
+{
+    struct world *world = story_begin_with(story, 2, &(struct world_options){.stopped = true});
+    struct text reason = {0};
+
+    world_configure(world, 1, "keep = 1\n");
+    world_start(world, 1);
+    world_stop(world, 1);
+    assert_int_equal(world_renew_node(world, 1), GOSSIP_OK);
+    world_start(world, 1);
+    for (unsigned i = 0; i < 3; i++)
+        story_tells(world, 1, "the only copy");
+    world_run(world, 20 * MINUTE);
+    assert_false(world_gossip(world, 1)->node->floor.exists);
+    assert_false(world_is_healthy(world, 1, &reason));
+    assert_non_null(strstr(reason.data, "alone: "));
+    text_clear(&reason);
+    story_end(story);
+}
+
+/* n1 forgets events, and then meets n3. n2 never heard of n3, and has pruned them. */
+static void neighbour_follows_a_restored_writer(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+    struct gossip_pruned pruned;
+
+    story_back_up(world, 0);
+    story_puts(world, 0, "forgotten");
+    story_meet(world);
+    world_ask_members(world, 1);
+    world_run(world, MINUTE);
+    assert_int_equal(
+        world_prune(world, 1, &(struct gossip_retention){.size = sizeof(struct gossip_retention)},
+                    &pruned),
+        GOSSIP_OK);
+    assert_int_equal(pruned.events, 1);
+    story_set_back(world, 0);
+    story_unlink(world, 1, world_add(world));
+    world_run(world, MINUTE);
+    story_link(world, 0, 1);
+    world_run(world, 5 * MINUTE);
+    assert_string_equal(story_values(world, 2), "forgotten");
+    story_end(story);
+}
+
+/* n3 joins the gateway n2, and that cannot reach the cluster yet. The two are no new cluster. */
+static void new_site_waits_for_its_link(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 3, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
+
+    world_start(world, 0);
+    write_bulk(world);
+    story_part_all(world);
+    story_link(world, 1, 2);
+    for (unsigned i = 1; i < 3; i++) {
+        world_introduce(world, i, i - 1);
+        world_start(world, i);
+    }
+    world_run(world, 5 * MINUTE);
+    assert_false(is_ready(world, 1) || is_ready(world, 2));
+    story_link(world, 0, 1);
+    gets_ready_with_all(world, 2);
+    story_end(story);
+}
+
 LONG_STORY(restarted_node_catches_up_first, 2)
 LONG_STORY(complete_node_is_ready_alone, 2)
 LONG_STORY(a_part_is_not_the_whole, 4)
@@ -371,6 +484,11 @@ LONG_STORY(renewed_value_is_not_reported_as_deleted, 2)
 LONG_STORY(long_ttl_lets_the_disk_rest, 1)
 LONG_STORY(server_that_was_away_keeps_its_fleet, 6)
 LONG_STORY(expired_member_may_return, 2)
+LONG_STORY(guest_of_an_idle_node_gets_its_whole_time, 2)
+LONG_STORY(line_gets_ready_without_its_source, 3)
+STORY_OF_DISKS(own_former_key_is_no_member)
+STORY_OF_DISKS(neighbour_follows_a_restored_writer)
+LONG_STORY(new_site_waits_for_its_link, 2)
 
 int main(void)
 {
@@ -386,6 +504,11 @@ int main(void)
         STORY_TEST(long_ttl_lets_the_disk_rest),
         STORY_TEST(server_that_was_away_keeps_its_fleet),
         STORY_TEST(expired_member_may_return),
+        STORY_TEST(guest_of_an_idle_node_gets_its_whole_time),
+        STORY_TEST(line_gets_ready_without_its_source),
+        STORY_TEST(own_former_key_is_no_member),
+        STORY_TEST(neighbour_follows_a_restored_writer),
+        STORY_TEST(new_site_waits_for_its_link),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
