@@ -92,11 +92,13 @@ void checker_rekeyed(struct checker *checker, unsigned number,
     *old = (struct node_record){.identity = node->identity,
                                 .own = HISTORY_NONE,
                                 .boot_most = node->boot_most,
+                                .set_back_ms = node->set_back_ms,
                                 .is_away = true};
     if (memcmp(&identity->certificate.limit, &old->identity->certificate.limit,
                sizeof(struct write_limit)) != 0)
         checker_report(checker, INVARIANT_LIMITS, "a new key changes the limit of n%u", number + 1);
     event_set_copy(&old->delivered, &node->delivered);
+    event_set_copy(&old->lost, &node->lost);
     counts_copy(&old->durable, &node->have);
     node->identity = identity;
     node->reasons++;
