@@ -127,6 +127,15 @@ static bool any_member(const struct gossip_node *node, enum scope scope, bool is
     return false;
 }
 
+/* How often every node that does not hear a member asks about it, at least. */
+static uint64_t member_round_ms(const struct gossip_node *node, const struct peer *member)
+{
+    uint64_t limit_ms =
+        least(node->options.absent_ms, absence_limit_ms(node, &member->certificate));
+
+    return most(least(ROUND_MS, limit_ms / 4), node->options.period_ms);
+}
+
 /* The time between two rounds. A member must not seem absent for lack of a question. */
 static uint64_t round_ms(const struct gossip_node *node)
 {
@@ -134,9 +143,7 @@ static uint64_t round_ms(const struct gossip_node *node)
 
     for (size_t i = 0; i < node->peers.current_count; i++) {
         if (is_unheard(node, node->peers.items[node->peers.current[i]], SCOPE_PRESENT))
-            ms = least(ms, absence_limit_ms(
-                               node, &node->peers.items[node->peers.current[i]]->certificate) /
-                               4);
+            ms = least(ms, member_round_ms(node, node->peers.items[node->peers.current[i]]));
     }
     return most(ms, node->options.period_ms);
 }
@@ -658,8 +665,10 @@ static int note_holdings(struct gossip_node *node, const struct question *questi
 }
 
 static int note_member(struct gossip_node *node, const struct peer *neighbour, struct peer *member,
-                       const struct told *told, uint64_t fresh_ms)
+                       const struct told *told)
 {
+    /* Two answers in a row may be lost. The neighbour's rounds may be slower than ours. */
+    uint64_t fresh_ms = node->now_ms + member_round_ms(node, member) * 7 / 2;
     struct reported *reported = &member->reported;
     uint64_t asked_ms = neighbour->reporter.asked_ms;
     uint64_t age_ms = told->age_ms + (node->now_ms - asked_ms);
@@ -713,7 +722,6 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
     struct question *question = peer->reporter.question;
     uint64_t request = read_fixed(&message, 4);
     uint64_t version = read_varint(&message);
-    uint64_t fresh_ms;
     struct walk walk = {0};
     bool has_any = message.offset < message.size;
 
@@ -731,7 +739,6 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
         reports_soon(node);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
-    fresh_ms = node->now_ms + round_ms(node) * 7 / 2; /* Two answers in a row may be lost. */
     for (struct peer *member; message.offset < message.size && *ret_error >= 0 &&
                               (member = next_member(node, peer, &walk)) != NULL;) {
         struct told told = {.version = version};
@@ -741,7 +748,7 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
         if (!read_member(&message, question->author_count, &told))
             return GOSSIP_DATAGRAM_MALFORMED;
         question->bits[walk.bit / 8] &= (uint8_t) ~(1U << walk.bit % 8);
-        *ret_error = note_member(node, peer, member, &told, fresh_ms);
+        *ret_error = note_member(node, peer, member, &told);
     }
     if (*ret_error >= 0)
         *ret_error = send_question(node, peer); /* About the members that found no room. */

@@ -207,6 +207,23 @@ static void guest_behind_a_line(struct story *story)
     story_end(story);
 }
 
+/* n4 asks often, because of a guest that only n3 hears. Word of n1 still comes at n3's pace. */
+static void word_outlasts_a_slower_neighbour(struct story *story)
+{
+    struct world *world = begin(story, 4, LINE, (struct world_options){.expiry_s = 16});
+
+    world_introduce(world, world_add_stopped(world), 2);
+    for (unsigned i = 0; i < 4; i++) {
+        if (i != 2)
+            story_unlink(world, i, 4);
+    }
+    world_start(world, 4);
+    world_run(world, MINUTES(10));
+    for (unsigned i = 0; i < 300; i++, world_run(world, SECONDS(1)))
+        assert_int_equal(count_members(world, is_indirect), 12);
+    story_end(story);
+}
+
 /* With every second seed the nodes have met before. Once they can, they all meet. */
 static void idle_star(struct story *story)
 {
@@ -499,6 +516,7 @@ static void tell_at_sizes(story_teller *teller, unsigned limit)
 
 WITH_SEEDS(present_along_a_line, 4)
 WITH_SEEDS(guest_behind_a_line, 8)
+WITH_SEEDS(word_outlasts_a_slower_neighbour, 2)
 WITH_SEEDS(idle_star, 2)
 WITH_SEEDS(idle_behind_nats, 8)
 WITH_SEEDS(records_among_many, 2)
@@ -517,6 +535,7 @@ int main(int count, char **arguments)
     const struct CMUnitTest tests[] = {
         STORY_TEST(present_along_a_line),
         STORY_TEST(guest_behind_a_line),
+        STORY_TEST(word_outlasts_a_slower_neighbour),
         STORY_TEST(idle_star),
         STORY_TEST(idle_behind_nats),
         STORY_TEST(records_among_many),
