@@ -475,10 +475,11 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
         colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ", author.name,
                    author.cut, author.is_forked ? "a fork" : "an eviction");
-        add_count(ret_text, subject->colour, COLOUR_BAD,
-                  author.contested -
-                      (author.floor < author.cut ? 0 : author.floor + 1 - author.cut));
-        text_add(ret_text, " of its events here are contested\n");
+        add_count(ret_text, subject->colour, COLOUR_BAD, author.contested);
+        text_add(ret_text, " of its events here are contested");
+        if (author.floor >= author.cut && author.contested > 0)
+            text_print(ret_text, ", and pruned up to %" PRIu64, author.floor);
+        text_add(ret_text, "\n");
         label = "";
     }
     add_folded(subject, label, folded, ret_text);

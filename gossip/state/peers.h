@@ -284,8 +284,8 @@ struct peer {
     struct records_first records_first;
     struct goal goal;
     enum fill_stage stage;     /* As it has told. */
-    bool is_drained;           /* It has told that no member behind it has more. */
-    bool awaits_join;          /* It has told that it has yet to hear the nodes that it joins. */
+    uint8_t drained_hops;      /* As it has told: no member so near to it has more, */
+    uint8_t waiting_hops;      /* and so many joins lead to a node that has not answered. */
     uint64_t awaited_until_ms; /* readiness.c: for word of what it has; 0: it is not awaited. */
     struct absence absence;
     struct reported reported;

@@ -273,7 +273,7 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
         return GOSSIP_DATAGRAM_MALFORMED;
     if (addresses.ask.size == GOSSIP_ID_SIZE && addresses.entries.size == ENTRY_SIZE &&
         memcmp(addresses.ask.data, node->identity->node, GOSSIP_ID_SIZE) == 0) {
-        liveness_note_sought(node, peers_find_node(&node->peers, addresses.entries.data));
+        liveness_note_sought(node, peer, peers_find_node(&node->peers, addresses.entries.data));
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {

@@ -1,5 +1,6 @@
 #include "gossip/sync/liveness.h"
 
+#include "gossip/history/coverage.h"
 #include "gossip/base/least.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
@@ -79,14 +80,15 @@ static void note_lapse(struct gossip_node *node, const struct peer *peer)
     }
 }
 
-void liveness_note_sought(struct gossip_node *node, uint32_t seeker)
+void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker)
 {
     struct peer *peer = seeker == NO_PEER ? NULL : node->peers.items[seeker];
 
     if (peer == NULL || peer->state != GOSSIP_PEER_ALIVE ||
         node->now_ms - peer->heard_ms < KEEP_LEAST_MS)
         return;
-    note_lapse(node, peer);
+    if (!coverage_is_limited(node->peers.items[teller]))
+        note_lapse(node, peer);
     peer_want_exchange(&node->peers, peer);
 }
 

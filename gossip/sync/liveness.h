@@ -37,7 +37,7 @@ bool liveness_leaves_to_gateway(const struct gossip_node *node, const struct pee
 /* Whether to leave out a hello that is due, because other nodes hear the member there. */
 bool liveness_spares_hello(const struct gossip_node *node, const struct target *target);
 
-/* Call this when our watcher says that a peer cannot reach us. seeker may be NO_PEER. */
-void liveness_note_sought(struct gossip_node *node, uint32_t seeker);
+/* Call this when teller says that a peer cannot reach us. seeker may be NO_PEER. */
+void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker);
 
 #endif

@@ -11,14 +11,13 @@
 #include "gossip/sync/gap.h"
 #include "gossip/sync/goals.h"
 
-/* The word stands in the nonce of an exchange. */
+/* The word stands in the nonce of an exchange. A number of hops may replace its last letter. */
 enum { EARLY_MS = 3000, PATIENCE_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
+enum { HOPS_OFFSET = WORD_OFFSET + WORD_SIZE - 1, HOPS_MAX = 16 };
 
 static const char name[] = "stage";
 static const char *const words[] = {
     [FILL_NEW] = "anew", [FILL_BEGUN] = "fill", [FILL_NEVER] = "none"};
-static const char drained_word[] = "same";
-static const char waiting_word[] = "wait";
 
 /* Busy nodes are seldom in step. */
 static bool keeps_up(const struct gossip_node *node, const struct peer *peer)
@@ -28,53 +27,74 @@ static bool keeps_up(const struct gossip_node *node, const struct peer *peer)
                              lacks_judge_ours(node, peer) <= GOSSIP_PROGRESS_FOLLOWING);
 }
 
-/* Whether no member on our side of peer has more than we do. This word spreads from the ends of a
- * line, where no node hears all members. */
-static bool is_drained(const struct gossip_node *node, const struct peer *peer)
+/* Within how many hops no member has more than we do. */
+static unsigned drained_hops(const struct gossip_node *node)
 {
-    for (size_t i = 0; i < node->peers.current_count; i++) {
-        const struct peer *other = node->peers.items[node->peers.current[i]];
+    uint64_t hops = HOPS_MAX;
 
-        if (other == peer || other->state != GOSSIP_PEER_ALIVE || other->stage == FILL_NEVER)
-            continue;
-        if (!keeps_up(node, other) ||
-            !(other->is_drained ||
-              (spread_hears(&peer->spread, other->certificate.node) && peer->spread.id_count > 0)))
-            return false;
+    for (size_t i = 0; i < node->peers.current_count && hops > 0; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->stage != FILL_NEVER)
+            hops = keeps_up(node, peer) ? least(hops, peer->drained_hops + 1U) : 0;
     }
-    return true;
+    return (unsigned)hops;
 }
 
-/* Whether we have nodes to join, and know of none yet whether it is new. A new peer must then not
- * take the two of us for a new cluster. */
-static bool awaits_join(const struct gossip_node *node, const struct peer *peer)
+/* How many joins lead from here to a node that has not answered; 0: none do, or they form a circle.
+ * With any, a new peer must not take the two of us for a new cluster. */
+static unsigned waiting_hops(const struct gossip_node *node, const struct peer *peer)
 {
-    bool has_addresses = false;
-    bool has_joins = false;
+    uint64_t hops = node->options.joins_awaited > 0;
 
     for (size_t i = 0; i < node->peers.target_count; i++) {
         const struct target *target = &node->peers.targets[i];
+        const struct peer *joined;
 
-        has_addresses |= target->configured;
-        if (!target->configured || target->is_self)
+        if (!target->configured)
             continue;
-        if (address_equal(&target->address, &peer->address) || target->peer == peer->number ||
-            (target->peer != NO_PEER && node->peers.items[target->peer]->stage == FILL_NEW))
-            return false;
-        has_joins = true;
+        joined = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
+        /* A node that lists itself is one of the servers, and may be the first. */
+        if (target->is_self || address_equal(&target->address, &peer->address) || joined == peer ||
+            (joined != NULL && joined->stage == FILL_NEW && joined->waiting_hops == 0))
+            return 0;
+        hops = most(hops, joined == NULL ? 1 : joined->waiting_hops + 1U);
     }
-    return has_addresses ? has_joins : node->options.joins_awaited > 0;
+    return hops <= HOPS_MAX ? (unsigned)hops : 0;
 }
 
 void readiness_tell(const struct gossip_node *node, const struct peer *peer,
                     uint8_t exchange[GOSSIP_NONCE_SIZE])
 {
-    if (node->goals.readiness.stage == FILL_BEGUN && is_drained(node, peer))
-        memcpy(exchange + WORD_OFFSET, drained_word, WORD_SIZE);
-    else if (node->goals.readiness.stage == FILL_NEW && awaits_join(node, peer))
-        memcpy(exchange + WORD_OFFSET, waiting_word, WORD_SIZE);
-    else if (node->goals.readiness.stage != FILL_DONE)
-        memcpy(exchange + WORD_OFFSET, words[node->goals.readiness.stage], WORD_SIZE);
+    enum fill_stage stage = node->goals.readiness.stage;
+    unsigned hops = stage == FILL_BEGUN ? drained_hops(node)
+                    : stage == FILL_NEW ? waiting_hops(node, peer)
+                                        : 0;
+
+    if (stage != FILL_DONE)
+        memcpy(exchange + WORD_OFFSET, words[stage], WORD_SIZE);
+    if (hops > 0)
+        exchange[HOPS_OFFSET] = (uint8_t)hops;
+}
+
+/* Tells the peers that may wait for news of our stage. */
+static void tell_unfilled(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->stage < FILL_DONE)
+            peer_want_exchange(&node->peers, peer);
+    }
+}
+
+static bool is_joined(const struct gossip_node *node, const struct peer *peer)
+{
+    bool is = false;
+
+    for (size_t i = 0; i < node->peers.target_count && !is; i++)
+        is = node->peers.targets[i].configured && node->peers.targets[i].peer == peer->number;
+    return is;
 }
 
 void readiness_note_opening(struct gossip_node *node, struct peer *peer,
@@ -82,17 +102,19 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
 {
     uint8_t first[GOSSIP_ID_SIZE];
     enum fill_stage stage = FILL_DONE;
+    uint8_t hops = exchange[HOPS_OFFSET] <= HOPS_MAX ? exchange[HOPS_OFFSET] : 0;
 
     if (goals_is_asked(exchange, first))
         return; /* That id takes the same place. */
     for (enum fill_stage i = FILL_NEW; i <= FILL_NEVER; i++) {
-        if (i != FILL_DONE && memcmp(exchange + WORD_OFFSET, words[i], WORD_SIZE) == 0)
+        if (i != FILL_DONE && memcmp(exchange + WORD_OFFSET, words[i], WORD_SIZE - (hops > 0)) == 0)
             stage = i;
     }
-    peer->is_drained = memcmp(exchange + WORD_OFFSET, drained_word, WORD_SIZE) == 0;
-    peer->awaits_join = memcmp(exchange + WORD_OFFSET, waiting_word, WORD_SIZE) == 0;
-    if (peer->is_drained || peer->awaits_join)
-        stage = peer->is_drained ? FILL_BEGUN : FILL_NEW;
+    if (node->goals.readiness.stage == FILL_NEW && stage == FILL_NEW &&
+        hops != peer->waiting_hops && is_joined(node, peer))
+        tell_unfilled(node);
+    peer->drained_hops = stage == FILL_BEGUN ? hops : 0;
+    peer->waiting_hops = stage == FILL_NEW ? hops : 0;
     /* What it has listed before may have been only a part. */
     if (stage == FILL_DONE && peer->stage != FILL_DONE && !peer->in_step &&
         node->goals.readiness.stage < FILL_DONE)
@@ -104,7 +126,8 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
 struct tally {
     size_t members;
     size_t in_step;
-    size_t drained; /* Neighbours that are drained, and the members behind them. */
+    size_t near;    /* They are heard, */
+    size_t far;     /* or a neighbour hears of them. */
     size_t awaited; /* They are heard, and have yet to say what they have. */
     size_t ahead;   /* They have shown events that are missing here, */
     size_t stuck;   /* or events that do not come. */
@@ -127,12 +150,13 @@ static bool has_shown_floor(const struct gossip_node *node, const struct peer *p
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
 }
 
-/* The owner of a fork needs some time for it. Its own node waits until it is done. */
+/* The owner of a fork needs some time for it. Its own node waits longer, but no member can keep
+ * it waiting for ever. */
 static bool awaits_mending(const struct gossip_node *node, const struct peer *peer)
 {
-    return holdings_differ_in_own(node, peer) ||
-           (holdings_differ(node, peer) &&
-            node->now_ms - peer->holdings.differs_ms < 3 * PATIENCE_MS);
+    uint64_t limit_ms = (holdings_differ_in_own(node, peer) ? 30 : 3) * (uint64_t)PATIENCE_MS;
+
+    return holdings_differ(node, peer) && node->now_ms - peer->holdings.differs_ms < limit_ms;
 }
 
 static bool is_bringing(const struct gossip_node *node, const struct peer *peer)
@@ -157,22 +181,7 @@ static void await(const struct gossip_node *node, struct peer *peer, uint64_t un
 static bool is_believed(const struct gossip_node *node, const struct peer *peer,
                         const struct tally *tally)
 {
-    bool is = !coverage_is_limited(peer) || tally->joins == 0;
-
-    for (size_t i = 0; i < node->peers.target_count && !is; i++)
-        is = node->peers.targets[i].configured && node->peers.targets[i].peer == peer->number;
-    return is;
-}
-
-/* A limited member is not believed about others. */
-static bool has_no_more(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct peer *informant = node->peers.items[peer->reported.informant];
-
-    if (peer->state == GOSSIP_PEER_ALIVE)
-        return keeps_up(node, peer) && peer->is_drained;
-    return absence_is_indirect(node, peer) && keeps_up(node, informant) &&
-           !coverage_is_limited(informant);
+    return !coverage_is_limited(peer) || tally->joins == 0 || is_joined(node, peer);
 }
 
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
@@ -185,9 +194,12 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     if (peer->stage == FILL_NEVER)
         return;
     tally->members++;
-    tally->drained += has_no_more(node, peer);
+    /* A limited member is not believed about others. */
+    tally->far += absence_is_indirect(node, peer) &&
+                  !coverage_is_limited(node->peers.items[peer->reported.informant]);
     if (peer->state != GOSSIP_PEER_ALIVE)
         return;
+    tally->near++;
     tally->in_step += peer->in_step;
     tally->has_witness |= is_believed(node, peer, tally);
     /* A limited member must not keep the values of others from being served. */
@@ -227,7 +239,7 @@ static struct tally count_all(struct gossip_node *node)
         tally.joins++;
         tally.joined += target->peer != NO_PEER &&
                         node->peers.items[target->peer]->state == GOSSIP_PEER_ALIVE &&
-                        !node->peers.items[target->peer]->awaits_join;
+                        node->peers.items[target->peer]->waiting_hops == 0;
     }
     if (!has_addresses)
         tally.joins = node->options.joins_awaited;
@@ -279,17 +291,6 @@ static bool is_filled(const struct gossip_node *node, const struct tally *tally)
     return tally->joins == 0 && (tally->has_met ? tally->members == 0 : node->delivery > 0);
 }
 
-static void end_filling(struct gossip_node *node)
-{
-    node->goals.readiness.stage = FILL_DONE;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        struct peer *peer = node->peers.items[i];
-
-        if (peer->state == GOSSIP_PEER_ALIVE && peer->stage < FILL_DONE)
-            peer_want_exchange(&node->peers, peer); /* It may wait for this news. */
-    }
-}
-
 static void judge(struct gossip_node *node, const struct tally *tally)
 {
     struct readiness *own = &node->goals.readiness;
@@ -302,7 +303,8 @@ static void judge(struct gossip_node *node, const struct tally *tally)
         own->stage = FILL_BEGUN;
     if (own->limited_until_ms == 0 && tally->has_limited && tally->has_met)
         own->limited_until_ms = node->now_ms + PATIENCE_MS;
-    if (tally->drained < tally->members)
+    if (own->stage != FILL_BEGUN || tally->near + tally->far < tally->members ||
+        drained_hops(node) < least(tally->far + 2, HOPS_MAX))
         own->drained_ms = 0;
     else if (own->drained_ms == 0)
         own->drained_ms = node->now_ms;
@@ -318,8 +320,10 @@ static void judge(struct gossip_node *node, const struct tally *tally)
     if (tally->awaited > 0 &&
         (own->stage == FILL_DONE || own->supply == SUPPLY_LACKING || tally->reached == 0))
         return;
-    if (own->stage != FILL_DONE && is_filled(node, tally))
-        end_filling(node);
+    if (own->stage != FILL_DONE && is_filled(node, tally)) {
+        own->stage = FILL_DONE;
+        tell_unfilled(node);
+    }
     if (own->stage != FILL_DONE)
         own->supply = is_alone ? SUPPLY_SO_FAR : SUPPLY_LACKING;
     else if (tally->reached > 0 && tally->awaited == 0 && is_serving &&

@@ -1808,7 +1808,7 @@ GUARD(neighbour_with_old_news_is_asked_too)
 /* n1 has started, and is in step with n3. The events of n2 do not come. */
 GUARD(fork_is_no_empty_promise)
 {
-    enum { NO_FORK, SMALLER_SIDE, OWN_FORK, NEW_FORK, CASES };
+    enum { NO_FORK, SMALLER_SIDE, OLD_OWN_FORK, OWN_FORK, NEW_FORK, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct peer *peer;
@@ -1825,8 +1825,10 @@ GUARD(fork_is_no_empty_promise)
         if (why != NO_FORK)
             holdings_note_difference(
                 n1, peer,
-                (struct gossip_dot){author_of(n1, why == OWN_FORK ? n1 : n2)->stored.number, 2});
-        pass(n1, why == NEW_FORK ? 0 : 5 * STORY_MINUTE_MS);
+                (struct gossip_dot){
+                    author_of(n1, why == OWN_FORK || why == OLD_OWN_FORK ? n1 : n2)->stored.number,
+                    2});
+        pass(n1, why == NEW_FORK ? 0 : (why == OLD_OWN_FORK ? 31 : 5) * STORY_MINUTE_MS);
         n1->goals.readiness.supply = SUPPLY_LACKING;
         OK(readiness_time(n1));
         assert_int_equal(n1->goals.readiness.supply,
@@ -1907,6 +1909,25 @@ GUARD(first_node_stops_serving_at_an_answer_with_more)
     assert_int_equal(n1->goals.readiness.supply, SUPPLY_LACKING);
 }
 
+GUARD(limited_member_cannot_feign_a_nat)
+{
+    for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
+        uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE] = {0};
+        struct wire_addresses hint = {.entries = {entry, sizeof(entry)}};
+        uint8_t message[GOSSIP_PLAIN_MAX];
+
+        halt(3);
+        pass(n1, STORY_MINUTE_MS);
+        memcpy(entry, n3->identity->node, GOSSIP_ID_SIZE);
+        hint.ask = (struct wire_bytes){n1->identity->node, GOSSIP_ID_SIZE};
+        peer_of(n1, n2)->certificate.limit.is_set = true;
+        peer_of(n1, n2)->has_unlimited = !is_limited;
+        tell(n2, n1, MESSAGE_ADDRESSES, message,
+             wire_encode_addresses(&hint, message, sizeof(message)));
+        assert_int_equal(n1->peers.hearing.lapses, !is_limited);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1983,6 +2004,7 @@ int main(void)
         GUARD_TEST(question_for_a_branch_goes_only_forward),
         GUARD_TEST(bursts_leave_half_of_the_rate),
         GUARD_TEST(first_node_stops_serving_at_an_answer_with_more),
+        GUARD_TEST(limited_member_cannot_feign_a_nat),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

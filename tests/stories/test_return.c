@@ -393,6 +393,8 @@ static void line_gets_ready_without_its_source(struct story *story)
         world_start(world, i);
         world_run(world, 1000);
     }
+    if (story->seed % 2 == 0)
+        story_link(world, 1, 4); /* A ring. */
     story_await(world, 1, 0, 1);
     world_stop(world, 0);
     world_run(world, 20 * MINUTE);
@@ -452,24 +454,43 @@ static void neighbour_follows_a_restored_writer(struct story *story)
     story_end(story);
 }
 
-/* n3 joins the gateway n2, and that cannot reach the cluster yet. The two are no new cluster. */
+/* Each joins the one before, and n2 cannot reach the cluster yet. The four are no new cluster. */
 static void new_site_waits_for_its_link(struct story *story)
 {
     struct world *world = story_begin_with(
-        story, 3, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
+        story, 5, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
 
     world_start(world, 0);
     write_bulk(world);
-    story_part_all(world);
-    story_link(world, 1, 2);
-    for (unsigned i = 1; i < 3; i++) {
+    for (unsigned i = 1; i < 5; i++) {
+        story_unlink(world, 0, i);
         world_introduce(world, i, i - 1);
         world_start(world, i);
     }
     world_run(world, 5 * MINUTE);
-    assert_false(is_ready(world, 1) || is_ready(world, 2));
+    for (unsigned i = 1; i < 5; i++)
+        assert_false(is_ready(world, i));
     story_link(world, 0, 1);
-    gets_ready_with_all(world, 2);
+    gets_ready_with_all(world, 4);
+    story_end(story);
+}
+
+/* The joins form a circle; or n1 is one of two listed servers, and the other is not there yet. */
+static void new_cluster_does_not_wait_for_itself(struct story *story)
+{
+    struct world *world =
+        story_begin_with(story, 4, &(struct world_options){.stopped = true, .unconnected = true});
+
+    if (story->seed % 2 == 0)
+        world_introduce(world, 0, 0);
+    world_introduce(world, 0, story->seed % 2 == 0 ? 3 : 2);
+    world_introduce(world, 1, 0);
+    world_introduce(world, 2, story->seed % 2);
+    for (unsigned i = 0; i < 3; i++)
+        world_start(world, i);
+    world_run(world, story->seed % 2 == 0 ? 20000 : 5000);
+    for (unsigned i = 0; i < 3; i++)
+        assert_true(is_ready(world, i));
     story_end(story);
 }
 
@@ -485,10 +506,11 @@ LONG_STORY(long_ttl_lets_the_disk_rest, 1)
 LONG_STORY(server_that_was_away_keeps_its_fleet, 6)
 LONG_STORY(expired_member_may_return, 2)
 LONG_STORY(guest_of_an_idle_node_gets_its_whole_time, 2)
-LONG_STORY(line_gets_ready_without_its_source, 3)
+LONG_STORY(line_gets_ready_without_its_source, 4)
 STORY_OF_DISKS(own_former_key_is_no_member)
 STORY_OF_DISKS(neighbour_follows_a_restored_writer)
 LONG_STORY(new_site_waits_for_its_link, 2)
+LONG_STORY(new_cluster_does_not_wait_for_itself, 4)
 
 int main(void)
 {
@@ -509,6 +531,7 @@ int main(void)
         STORY_TEST(own_former_key_is_no_member),
         STORY_TEST(neighbour_follows_a_restored_writer),
         STORY_TEST(new_site_waits_for_its_link),
+        STORY_TEST(new_cluster_does_not_wait_for_itself),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
