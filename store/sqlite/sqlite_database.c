@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/bytes.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 #include "store/base/record.h"
@@ -379,10 +380,49 @@ int sqlite_database_count_log(struct sqlite_database *database)
     return GOSSIP_OK;
 }
 
+/* Cuts the log behind the last frame that can be a commit. SQLITE_FULL if that frees nothing.
+ * https://www.sqlite.org/fileformat2.html#walformat */
+static int cut_log(struct sqlite_database *database)
+{
+    enum { HEADER = 32, HEADER_SALT = 16, FRAME = 24, COMMIT = 4, SALT = 8, SALT_SIZE = 8 };
+    sqlite3_int64 step = FRAME + (sqlite3_int64)database->page_size;
+    sqlite3_int64 size = 0;
+    sqlite3_int64 count;
+    sqlite3_file *log = NULL;
+    uint8_t header[HEADER];
+    uint8_t frame[FRAME];
+    int code = sqlite3_file_control(database->db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+
+    if (code != SQLITE_OK || log == NULL || log->pMethods == NULL || database->page_size == 0)
+        return SQLITE_FULL;
+    code = log->pMethods->xFileSize(log, &size);
+    if (code == SQLITE_OK)
+        code = log->pMethods->xRead(log, header, HEADER, 0);
+    for (count = (size - HEADER) / step;
+         code == SQLITE_OK && count > 0 && (uint64_t)count >= database->wal_pages; count--) {
+        sqlite3_int64 end = HEADER + count * step;
+
+        code = log->pMethods->xRead(log, frame, FRAME, end - step);
+        if (code == SQLITE_OK && get_fixed(frame + COMMIT, 4) != 0 &&
+            memcmp(frame + SALT, header + HEADER_SALT, SALT_SIZE) == 0)
+            return end < size ? log->pMethods->xTruncate(log, end) : SQLITE_FULL;
+    }
+    return code == SQLITE_OK ? SQLITE_FULL : code;
+}
+
+/* A write that failed may have left the log with all the room that is needed to copy it. */
+static int checkpoint(struct sqlite_database *database, int mode)
+{
+    int code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
+
+    if (code == SQLITE_FULL && (code = cut_log(database)) == SQLITE_OK)
+        code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
+    return code;
+}
+
 int sqlite_database_copy_log(struct sqlite_database *database)
 {
-    int code =
-        sqlite3_wal_checkpoint_v2(database->db, "main", SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+    int code = checkpoint(database, SQLITE_CHECKPOINT_PASSIVE);
 
     database->checkpoint_at = database->checkpoint_pages;
     if (code == SQLITE_OK)
@@ -393,8 +433,7 @@ int sqlite_database_copy_log(struct sqlite_database *database)
 
 int sqlite_database_empty_log(struct sqlite_database *database)
 {
-    int code =
-        sqlite3_wal_checkpoint_v2(database->db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    int code = checkpoint(database, SQLITE_CHECKPOINT_TRUNCATE);
 
     if (code != SQLITE_OK)
         return sqlite_database_failed(database, PHASE_CHECKPOINTING, code);
@@ -444,8 +483,7 @@ void sqlite_database_close(struct sqlite_database *database)
     /* After a failure the files stay as they are, for the next start to read. Otherwise the log is
      * copied into the database. If that fails, the log stays, and nothing is lost. */
     if (database->failure == GOSSIP_OK && !database->is_renewal_due &&
-        sqlite3_wal_checkpoint_v2(database->db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL) ==
-            SQLITE_OK)
+        checkpoint(database, SQLITE_CHECKPOINT_TRUNCATE) == SQLITE_OK)
         sqlite3_db_config(database->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
     sqlite_database_disconnect(database);
 }

@@ -322,6 +322,23 @@ class DiskTest(RetentionFixture):
                                        "-e", f"inject={call}:error={error}"), 0)
 
     @with_mounts
+    def test_log_gives_back_what_a_failed_write_took(self):
+        """The node was killed while its reserve was in use. compact then fills the volume with the log."""
+        self.mount("a", 4 * MIB)
+        self.up("a")
+        self.write("a", 100, 10000)
+        self.do("a", "stop")
+        a = self.up("a")
+        self.write("a", 20, 10000)
+        a.end(signal.SIGKILL)
+        os.truncate(self.path("a/store.db.reserve"), 0)
+        with self.only_free("a-volume", MIB):
+            self.check(self.call("a", "compact"), INPUT_OUTPUT)
+            self.up("a")
+            self.do("a", "put", "key", "value")
+        self.assertEqual(len(self.do("a", "log").splitlines()), 121)
+
+    @with_mounts
     def test_volume_by_the_manual(self):
         self.mount("a", 20 * MIB)
         self.assertIn("less than 4MiB", self.call("a", "node", "--listen", "127.0.0.1:0", "--store-max", "10%").err)
