@@ -255,7 +255,7 @@ int give_departure(struct gossip_node *node, uint32_t number, struct writer *pag
     struct writer excerpt = {0};
     int error;
 
-    if (!node->floor.exists)
+    if (!node->floor.exists && author->stored.floor == author->stored.have)
         return GOSSIP_ERR_NOT_FOUND;
     page_add(page, PAGE_VERSION, (const uint8_t[PAGE_VERSION_SIZE]){0}, PAGE_VERSION_SIZE);
     if (author->stored.floor == author->stored.have) {

@@ -492,6 +492,17 @@ static int want_no_later(struct gossip_node *node, const struct peer *peer, stru
     return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_PRUNED ? GOSSIP_OK : error;
 }
 
+/* Such events may have their seal only in a later one. The peer then fetches its departure as if
+ * they were pruned. */
+static int tell_unsealed(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull)
+{
+    for (size_t i = 0; i < pull->want_count; i++) {
+        if (pull->wants[i].first <= pull->wants[i].last)
+            return gap_tell(node, peer, pull->wants[i].author, pull->wants[i].first);
+    }
+    return GOSSIP_OK;
+}
+
 static int serve_window(struct gossip_node *node, const struct flow *flow, struct wire_pull *pull)
 {
     struct window window = {.node = node};
@@ -505,6 +516,8 @@ static int serve_window(struct gossip_node *node, const struct flow *flow, struc
     error = flow->peer->has_left ? want_no_later(node, flow->peer, pull) : GOSSIP_OK;
     if (error >= 0)
         error = answer_pull(node, flow->peer->number, pull, &window);
+    if (error >= 0 && flow->peer->has_left && window.slice_count == 0)
+        error = tell_unsealed(node, flow->peer->number, pull);
     serve_note_read(node, flow->peer->number, window.read_bytes);
     window_clear(&window);
     return error;
