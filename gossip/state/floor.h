@@ -211,11 +211,12 @@ struct reports {
 
 /* When to ask peers for receipts: receipts.c. */
 struct receipts {
-    uint32_t version;  /* What our receipts tell. */
-    uint64_t due_ms;   /* When to ask all that lack something; 0: no need. */
-    bool is_hurried;   /* A writer waits: ask in this batch. */
-    uint64_t pause_ms; /* From then to the next time. */
-    uint64_t poll_ms;  /* Do not ask a peer without a reason before then. */
+    uint32_t version;        /* What our receipts tell. */
+    uint64_t due_ms;         /* When to ask all that lack something; 0: no need. */
+    bool is_hurried;         /* A writer waits: ask in this batch. */
+    uint64_t pause_ms;       /* From then to the next time. */
+    uint64_t poll_ms;        /* Do not ask a peer without a reason before then. */
+    uint64_t floor_first_ms; /* Take no events before then: only a floor can make room. */
 };
 
 #endif

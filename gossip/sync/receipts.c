@@ -19,6 +19,7 @@ enum {
     ASKED_SIZE = GOSSIP_ID_SIZE + 8,
     HASH_COST = 4096, /* Bytes that it takes to read the hash of an event. */
     FIRST_PAUSE_MS = 4,
+    FLOOR_FIRST_PERIODS = 30,
     /* A peer that sends digests but has left so many requests unanswered does not know them. */
     UNANSWERED_MAX = 12,
     VERSION_TRIES = 4,  /* Later tries are rare, so that heavy loss makes no peer seem old. */
@@ -256,8 +257,12 @@ static int note_pruned(struct gossip_node *node, struct peer *peer,
         return GOSSIP_OK;
     seq = author_have(author);
     if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0 &&
-        author->in_run.covered < seq)
+        author->in_run.covered < seq) {
         seq = author->in_run.covered;
+        /* At the next try, events would fill the store again before the floor is asked for. */
+        if (node->space.is_read_only && node->space.is_jammed)
+            node->receipts.floor_first_ms = node->now_ms + node_periods(node, FLOOR_FIRST_PERIODS);
+    }
     return seq > gossip_vclock_get(&peer->holdings.clock, number)
                ? holdings_believe(peer, number, seq)
                : GOSSIP_OK;

@@ -428,7 +428,7 @@ enum gossip_verdict receive_part(struct gossip_node *node, uint32_t peer,
     size_t dropped;
     bool is_wanted;
 
-    if (node->space.is_read_only)
+    if (node->space.is_read_only || node->receipts.floor_first_ms > node->now_ms)
         return GOSSIP_DATAGRAM_NO_ROOM;
     /* Each multiple of 64 requires a seal, and no event within a run bears one. */
     if ((run_part->first - 1) / GOSSIP_SEAL_EVERY != (run_part->last - 1) / GOSSIP_SEAL_EVERY)

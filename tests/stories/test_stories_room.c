@@ -91,6 +91,34 @@ static void restored_writer_rejoins(struct story *story)
 }
 ROOM_STORY(restored_writer_rejoins)
 
+/* The events of n3 need no floor, and fill n1 before it has seen one. */
+static void restored_writer_looks_at_the_floor_first(struct story *story)
+{
+    struct world *world = begin(story, 3, 4 * MIB);
+
+    write_events(world, 2 * MIB);
+    story_meet(world);
+    story_back_up(world, 0);
+    world_isolate(world, 2);
+    write_events(world, 3 * MIB);
+    world_run(world, STORY_MINUTE_MS);
+    world_raise_limit(world, 4); /* The others keep those events. */
+    for (unsigned i = 0; i < 3; i++) {
+        world_stop(world, i);
+        world_start(world, i);
+    }
+    for (unsigned i = 0; i < MIB / LARGE; i++)
+        assert_int_equal(try_write(world, 2, NULL, 0), GOSSIP_OK);
+    world_rejoin(world, 2);
+    story_meet(world);
+    world_stop(world, 0);
+    world->options.store_max = 4 * MIB;
+    assert_true(world_copy_back(world, 0));
+    world_start(world, 0);
+    end_in_step(story);
+}
+ROOM_STORY(restored_writer_looks_at_the_floor_first)
+
 /* The values would not fit twice. n1 writes on while n3 takes the floor. */
 static void floor_needs_room_for_changes(struct story *story)
 {
@@ -477,6 +505,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(restored_writer_rejoins),
+        STORY_TEST(restored_writer_looks_at_the_floor_first),
         STORY_TEST(floor_needs_room_for_changes),
         STORY_TEST(full_disks_exchange),
         STORY_TEST(full_disks_in_a_line),
