@@ -70,8 +70,13 @@ static int look_at_side(struct gossip_node *node, unsigned *evidence)
         if (side_contradicts(node, &side))
             *evidence |= GOSSIP_EVIDENCE_SIDE;
         return GOSSIP_OK;
-    case GOSSIP_ERR_NOT_FOUND: /* It is written before the store's first epoch. So it was lost. */
-    case GOSSIP_ERR_DAMAGED:   /* Nobody can tell what it said. */
+    case GOSSIP_ERR_NOT_FOUND:
+        /* It is written before the store's first epoch. Only a store that was recovered with a new
+         * key has none until it runs. */
+        if (own(node)->stored.have > 0 || node->amnesia.has_place || !node->amnesia.is_rebuilt)
+            *evidence |= GOSSIP_EVIDENCE_SIDE;
+        return GOSSIP_OK;
+    case GOSSIP_ERR_DAMAGED: /* Nobody can tell what it said. */
         *evidence |= GOSSIP_EVIDENCE_SIDE;
         return GOSSIP_OK;
     default:
@@ -125,8 +130,10 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
         memcpy(amnesia->reboot.noted, meta->bytes, GOSSIP_BOOT_ID_SIZE);
     if (strcmp(meta->name, "running") == 0 && meta->bytes == NULL)
         amnesia->reboot.was_running = meta->number != 0;
-    if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL)
+    if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL) {
         amnesia->is_backup = meta->number != 0;
+        amnesia->is_rebuilt = true;
+    }
     if (strcmp(meta->name, "alone") == 0 && meta->bytes == NULL)
         amnesia->alone_seq = meta->number;
     if (strcmp(meta->name, "cloned") == 0 && meta->bytes == NULL)

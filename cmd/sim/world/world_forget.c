@@ -55,6 +55,7 @@ static int copy_kept(void *context, const struct gossip_record *record)
 int world_forget(struct world_node *node)
 {
     struct copying copying = {.key = gossip_identity_key(node->identity)};
+    struct gossip_side side = {0};
     struct gossip_store *kept;
     int error = node->store->ops->load(node->store, find_epoch, &copying);
 
@@ -74,6 +75,9 @@ int world_forget(struct world_node *node)
     copying.to = node->store;
     if (error >= 0)
         error = kept->ops->load(kept, copy_kept, &copying);
+    memcpy(side.epoch, copying.epoch, sizeof(side.epoch)); /* Or it would notice the loss. */
+    if (error >= 0)
+        error = node->store->ops->write_side(node->store, &side);
     kept->ops->close(kept);
     node->cursor = 0;
     return error;
