@@ -73,9 +73,10 @@ static bool is_heard(const struct gossip_node *node, const struct peer *peer)
 {
     if (MUSEUM(CRY_WOLF))
         return node->now_ms - peer->heard_ms < node->options.period_ms;
-    /* Until the verdict, the node still asks others about a peer that has fallen silent. */
+    /* After a long quiet, a NAT may have closed the way. Others are asked until the verdict. */
     return peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(node, peer) ||
-           (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX) ||
+           (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX &&
+            peer->quiet_ms >= KEEP_LEAST_MS) ||
            MUSEUM(ALL_IS_WELL);
 }
 

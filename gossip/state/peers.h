@@ -221,6 +221,7 @@ struct peer {
 
     /* After this long without a datagram, a firewall may close the way; 0: no firewall is known. */
     uint64_t keep_ms;
+    bool has_sought; /* Another node has said that it cannot reach us. */
     /* How long it had sent nothing when it first left an exchange unanswered. */
     uint64_t quiet_ms;
     /* When we last gave it up as silent; 0: never. */

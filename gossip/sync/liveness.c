@@ -87,9 +87,16 @@ void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t se
     if (peer == NULL || peer->state != GOSSIP_PEER_ALIVE ||
         node->now_ms - peer->heard_ms < KEEP_LEAST_MS)
         return;
-    if (!coverage_is_limited(node->peers.items[teller]))
-        note_lapse(node, peer);
     peer_want_exchange(&node->peers, peer);
+    if (coverage_is_limited(node->peers.items[teller]))
+        return;
+    note_lapse(node, peer);
+    /* A peer that does not leave us to a gateway would lose us again and again. */
+    if (peer->has_sought) {
+        peer->quiet_ms = node->now_ms - peer->heard_ms;
+        peers_note_firewall(&node->peers, peer);
+    }
+    peer->has_sought = true;
 }
 
 void liveness_note_met(struct gossip_node *node, struct peer *peer)

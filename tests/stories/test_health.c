@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "gossip/library/service.h"
 #include "gossip/membership.h"
 
 enum { NODES = 4, LAST = NODES - 1 };
@@ -141,18 +142,42 @@ static void catches_up_with_the_busy(struct story *story)
     story_end(story);
 }
 
+static bool is_long_quiet(struct world *world, unsigned other)
+{
+    const struct gossip_node *node = world_gossip(world, 0)->node;
+    uint32_t peer = peers_find_key(&node->peers, world_identity(world, other)->key);
+
+    return node->now_ms - node->peers.items[peer]->heard_ms >= KEEP_LEAST_MS;
+}
+
+/* A way of n1 closes while it is unused. The others hear both ends. */
+static void closed_way_is_no_alarm(struct story *story)
+{
+    struct world *world = story_begin(story, NODES);
+    unsigned turn = 0;
+
+    story_meet(world);
+    world_run(world, 10 * STORY_MINUTE_MS);
+    for (; !is_long_quiet(world, 1 + turn % LAST); turn++, world_run(world, 100))
+        assert_true(turn < 10000);
+    story_unlink(world, 0, 1 + turn % LAST);
+    for (unsigned i = 0; i < 30000; i++, world_run(world, 10))
+        assert_int_equal(worst_member(world, 0), GOSSIP_PROGRESS_CAUGHT_UP);
+    story_end(story);
+}
+
 LONG_STORY(busy_is_sound, 2)
 LONG_STORY(stuck_says_so, 4)
 LONG_STORY(budget_is_told, 2)
 LONG_STORY(catches_up_with_the_busy, 2)
+LONG_STORY(closed_way_is_no_alarm, 4)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(busy_is_sound),
-        STORY_TEST(stuck_says_so),
-        STORY_TEST(budget_is_told),
-        STORY_TEST(catches_up_with_the_busy),
+        STORY_TEST(busy_is_sound),          STORY_TEST(stuck_says_so),
+        STORY_TEST(budget_is_told),         STORY_TEST(catches_up_with_the_busy),
+        STORY_TEST(closed_way_is_no_alarm),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
