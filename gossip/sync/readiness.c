@@ -131,7 +131,7 @@ struct tally {
     size_t awaited; /* They are heard, and have yet to say what they have. */
     size_t ahead;   /* They have shown events that are missing here, */
     size_t stuck;   /* or events that do not come. */
-    size_t forked;  /* Of the stuck ones, those on another side of a fork. */
+    size_t forked;  /* Stuck ones on another side of a fork, and the members behind them. */
     size_t reached;
     bool has_source;  /* One of those that are reached has had all values. */
     bool has_elder;   /* One that is heard is not new. */
@@ -184,6 +184,20 @@ static bool is_believed(const struct gossip_node *node, const struct peer *peer,
     return !coverage_is_limited(peer) || tally->joins == 0 || is_joined(node, peer);
 }
 
+/* A neighbour, and the members that only it reports on. */
+static size_t count_side(const struct gossip_node *node, const struct peer *neighbour)
+{
+    size_t count = 1;
+
+    for (size_t i = 0; i < node->peers.current_count && !coverage_is_limited(neighbour); i++) {
+        const struct peer *member = node->peers.items[node->peers.current[i]];
+
+        count +=
+            absence_is_indirect(node, member) && member->reported.informant == neighbour->number;
+    }
+    return count;
+}
+
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
 {
     bool has_answered = peer->goal.answered > 0 || peer->in_step;
@@ -218,7 +232,8 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK &&
                !has_shown_floor(node, peer) && !awaits_mending(node, peer)) {
         tally->stuck++;
-        tally->forked += holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED;
+        if (holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED)
+            tally->forked += count_side(node, peer);
     } else {
         await(node, peer, is_bringing(node, peer) || peer->goal.count > 0 ? 0 : until_ms,
               &tally->ahead);
@@ -311,7 +326,7 @@ static void judge(struct gossip_node *node, const struct tally *tally)
     /* One member that promises events and brings none must not stop all others. Of the sides of a
      * fork, the smaller one waits. */
     if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0) ||
-        tally->forked > tally->reached) {
+        2 * tally->forked > tally->near + tally->far) {
         own->supply = SUPPLY_LACKING;
         return;
     }
