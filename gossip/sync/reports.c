@@ -678,10 +678,11 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
 
     if (member->state == GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
-    if (absence_settled_ms(node, member) > node->now_ms) {
+    /* Word from that time may stem from a node that missed the warning, however late it comes. */
+    if (absence_settled_ms(node, member) > heard_ms)
         fresh_ms = least(fresh_ms, absence_settled_ms(node, member) + node_periods(node, 10));
+    if (absence_settled_ms(node, member) > node->now_ms)
         reports_soon(node);
-    }
     absence_end(node, member, age_ms);
     if ((told->flags & IS_HEARD) == 0) {
         if (is_informant) {
