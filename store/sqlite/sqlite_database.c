@@ -414,10 +414,14 @@ static int cut_log(struct sqlite_database *database)
 static int checkpoint(struct sqlite_database *database, int mode)
 {
     int code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
+    bool is_full = code == SQLITE_FULL ||
+                   (code == SQLITE_IOERR_WRITE &&
+                    file_error(system_error(database, PHASE_CHECKPOINTING)) == GOSSIP_ERR_FULL);
+    int cut = is_full ? cut_log(database) : SQLITE_FULL;
 
-    if (code == SQLITE_FULL && (code = cut_log(database)) == SQLITE_OK)
-        code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
-    return code;
+    if (cut == SQLITE_OK)
+        return sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
+    return cut == SQLITE_FULL ? code : cut;
 }
 
 int sqlite_database_copy_log(struct sqlite_database *database)
