@@ -231,7 +231,7 @@ static int count_start(struct gossip *gossip)
     int error = gossip_node_take(gossip->node, &effects);
 
     floor_need(gossip->node, GOSSIP_NEED_DELETE); /* Until the first batch. */
-    /* A new store gets its side file first. So a missing one is always evidence of a restore. */
+    /* A new store gets its side file first. So a missing one is evidence of a restore. */
     if (error >= 0 && gossip->node->amnesia.is_minted)
         error = write_side(gossip, true);
     if (error >= 0 && effects.record_count > 0)

@@ -192,10 +192,25 @@ static size_t count_side(const struct gossip_node *node, const struct peer *neig
     for (size_t i = 0; i < node->peers.current_count && !coverage_is_limited(neighbour); i++) {
         const struct peer *member = node->peers.items[node->peers.current[i]];
 
-        count +=
-            absence_is_indirect(node, member) && member->reported.informant == neighbour->number;
+        count += member->stage != FILL_NEVER && absence_is_indirect(node, member) &&
+                 member->reported.informant == neighbour->number;
     }
     return count;
+}
+
+/* Whether this node and the sides that it has reached are no more than those beyond a fork. */
+static bool is_outnumbered(struct gossip_node *node, const struct tally *tally)
+{
+    size_t ours = 0;
+
+    for (size_t i = 0; i < node->peers.current_count && ours < tally->forked; i++) {
+        struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->stage != FILL_NEVER &&
+            (peer->in_step || goals_has_start(node, peer)))
+            ours += count_side(node, peer);
+    }
+    return ours < tally->forked;
 }
 
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
@@ -326,7 +341,7 @@ static void judge(struct gossip_node *node, const struct tally *tally)
     /* One member that promises events and brings none must not stop all others. Of the sides of a
      * fork, the smaller one waits. */
     if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0) ||
-        2 * tally->forked > tally->near + tally->far) {
+        is_outnumbered(node, tally)) {
         own->supply = SUPPLY_LACKING;
         return;
     }

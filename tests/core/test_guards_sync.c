@@ -1836,6 +1836,37 @@ GUARD(fork_is_no_empty_promise)
     }
 }
 
+/* n2 and a member behind it are beyond a fork, n3 is in step, and one more member shows nothing. */
+GUARD(only_reached_members_outvote_a_fork)
+{
+    for (int is_behind_n3 = 0; is_case(is_behind_n3, 2); is_behind_n3++) {
+        struct peer *peer;
+
+        halt(3);
+        peer = peer_of(n1, n2);
+        put(n2, NULL);
+        peer->goal.reached = 0;
+        for (unsigned i = 0; i < 5; i++) {
+            lose_mail();
+            pass(n1, STORY_MINUTE_MS);
+            exchange(n1, n2);
+        }
+        holdings_note_difference(n1, peer,
+                                 (struct gossip_dot){author_of(n1, n2)->stored.number, 2});
+        pass(n1, 5 * STORY_MINUTE_MS);
+        for (uint8_t i = 2; i < 4; i++) {
+            add_member(n1, i, 0);
+            n1->peers.items[i]->reported.fresh_ms = UINT64_MAX;
+        }
+        n1->peers.items[2]->reported.informant = peer->number;
+        n1->peers.items[3]->reported.informant = is_behind_n3 ? peer_of(n1, n3)->number : 2;
+        n1->goals.readiness.supply = SUPPLY_LACKING;
+        OK(readiness_time(n1));
+        assert_int_equal(n1->goals.readiness.supply,
+                         is_behind_n3 ? SUPPLY_SETTLED : SUPPLY_LACKING);
+    }
+}
+
 /* n1 has forked, and asks n3 through n2. */
 GUARD(question_for_a_branch_goes_only_forward)
 {
@@ -2001,6 +2032,7 @@ int main(void)
         GUARD_TEST(only_the_address_of_an_expired_guest_is_forgotten),
         GUARD_TEST(neighbour_with_old_news_is_asked_too),
         GUARD_TEST(fork_is_no_empty_promise),
+        GUARD_TEST(only_reached_members_outvote_a_fork),
         GUARD_TEST(question_for_a_branch_goes_only_forward),
         GUARD_TEST(bursts_leave_half_of_the_rate),
         GUARD_TEST(first_node_stops_serving_at_an_answer_with_more),
