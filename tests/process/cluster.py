@@ -262,10 +262,14 @@ class Cluster:
         return next(iter(clocks().values()))
 
 
+UNTRIED_PORTS = iter(random.sample(range(20000, 32000), 12000))
+
+
 def free_ports(count):
-    """UDP ports that nothing uses now, below those that the system hands out."""
+    """UDP ports that nothing uses now, below those that the system hands out. None comes twice: a
+    stopped node keeps its port."""
     ports = []
-    for port in random.sample(range(20000, 32000), 1000):
+    for port in UNTRIED_PORTS:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
             try:
                 probe.bind((LOOPBACK, port))
