@@ -37,6 +37,9 @@ enum {
     ROOMY_PUSH_MAX = 128 * PART_ROOM,
     /* As PUSH_MAX, for the events of a selective author that go along with ours. */
     CAUSES_MAX = 32 * PART_ROOM,
+    /* A few former members count as not heard, for peers that do not know yet that they are out.
+     * Many would crowd the present members out of the list. */
+    FORMER_LISTED = GOSSIP_SPREAD_IDS / 4,
 };
 
 bool spread_hears(const struct spread_peer *peer, const uint8_t node[GOSSIP_ID_SIZE])
@@ -67,6 +70,22 @@ void spread_set_pruned(struct spread_peer *peer, uint32_t author, bool is_pruned
         peer->pruned[bit / 8] &= (uint8_t) ~(1U << bit % 8);
 }
 
+/* The peers of which we tell whether we hear them. */
+static size_t listed_count(const struct gossip_node *node)
+{
+    const struct peers *peers = &node->peers;
+
+    return peers->count - peers->current_count > FORMER_LISTED ? peers->current_count
+                                                               : peers->count;
+}
+
+static const struct peer *listed(const struct gossip_node *node, size_t index)
+{
+    const struct peers *peers = &node->peers;
+
+    return peers->items[listed_count(node) == peers->count ? index : peers->current[index]];
+}
+
 /* XOR over the ids of the peers that we do not hear: one number for the set. If tell() lists the
  * peers that we hear, a new one of these changes the number too. */
 static uint64_t unheard(const struct gossip_node *node)
@@ -74,13 +93,13 @@ static uint64_t unheard(const struct gossip_node *node)
     uint64_t set = 0;
     size_t heard = 0;
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        if (node->peers.items[i]->state != GOSSIP_PEER_ALIVE)
-            set ^= get_fixed(node->peers.items[i]->certificate.node, 8);
+    for (size_t i = 0; i < listed_count(node); i++) {
+        if (listed(node, i)->state != GOSSIP_PEER_ALIVE)
+            set ^= get_fixed(listed(node, i)->certificate.node, 8);
         else
             heard++;
     }
-    return 2 * heard < node->peers.count ? set + heard : set;
+    return 2 * heard < listed_count(node) ? set + heard : set;
 }
 
 /* A peer has told us whom it hears. A node that it does not hear may be gone: if we have not heard
@@ -113,8 +132,8 @@ static bool has_use(const struct gossip_node *node, const struct spread_peer *pe
 {
     bool hears_all = true;
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *other = node->peers.items[i];
+    for (size_t i = 0; i < listed_count(node); i++) {
+        const struct peer *other = listed(node, i);
 
         if (other->state == GOSSIP_PEER_ALIVE)
             continue;
@@ -183,8 +202,8 @@ static struct wire_bytes collect(const struct gossip_node *node, bool heard,
 {
     struct wire_bytes list = {ids, 0};
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < listed_count(node); i++) {
+        const struct peer *peer = listed(node, i);
 
         if ((peer->state == GOSSIP_PEER_ALIVE) != heard)
             continue;
@@ -206,9 +225,9 @@ static int tell(struct gossip_node *node, uint32_t number)
     struct wire_spread spread = {0};
     size_t heard = 0;
 
-    for (size_t i = 0; i < node->peers.met_count; i++)
-        heard += node->peers.items[node->peers.met[i]]->state == GOSSIP_PEER_ALIVE;
-    if (heard < node->peers.count - heard && heard <= GOSSIP_SPREAD_IDS)
+    for (size_t i = 0; i < listed_count(node); i++)
+        heard += listed(node, i)->state == GOSSIP_PEER_ALIVE;
+    if (heard < listed_count(node) - heard && heard <= GOSSIP_SPREAD_IDS)
         spread.hears = collect(node, true, ids);
     else
         spread.misses = collect(node, false, ids);

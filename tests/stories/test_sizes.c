@@ -493,6 +493,25 @@ static void quick_after_a_cut(struct story *story)
     story_end(story);
 }
 
+/* Neither the present members nor the former ones fit into a list of whom a node hears. */
+static void cut_is_told_among_former_members(struct story *story)
+{
+    enum { NODES = GOSSIP_SPREAD_IDS + 2 };
+    struct world *world = begin(story, NODES, MESH, (struct world_options){0});
+    const struct spread_peer *told;
+
+    world_run(world, SECONDS(30));
+    add_former(world, GOSSIP_SPREAD_IDS);
+    world_introduce(world, world_add_stopped(world), 0);
+    story_unlink(world, 1, NODES);
+    world_start(world, NODES);
+    world_run(world, MINUTES(1));
+    told = &peer_at(world, 0, 1)->spread;
+    assert_false(spread_hears(told, world_identity(world, NODES)->node));
+    assert_int_equal(told->id_count, 1);
+    story_end(story);
+}
+
 static void tell_at_sizes(story_teller *teller, unsigned limit)
 {
     const char *asked = getenv("GOSSIP_TEST_NODES");
@@ -525,6 +544,7 @@ WITH_SEEDS(word_of_an_old_node, 8)
 WITH_SEEDS(word_of_a_patient_node, 20)
 WITH_SEEDS(word_of_an_unaware_node, 8)
 WITH_SEEDS(quick_after_a_cut, 20)
+WITH_SEEDS(cut_is_told_among_former_members, 1)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
 AT_SIZES(quiet_in_layouts, 64)
@@ -544,6 +564,7 @@ int main(int count, char **arguments)
         STORY_TEST(word_of_a_patient_node),
         STORY_TEST(word_of_an_unaware_node),
         STORY_TEST(quick_after_a_cut),
+        STORY_TEST(cut_is_told_among_former_members),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
         STORY_TEST(quiet_in_layouts),
