@@ -84,9 +84,10 @@ struct gossip_room {
     uint64_t prunes_at;    /* Above this much used, the node prunes whatever would keep an event. */
     uint64_t pruned;       /* Events that the limit has pruned in this run. */
     bool is_full;          /* The limit is reached, and all publications but deletes are refused. */
-    enum gossip_kept kept; /* Then: why no more is pruned. NOTHING or FOR_NOW: values fill it. */
+    enum gossip_kept kept; /* Then: why no more is pruned. NOTHING, FOR_NOW: values or forks. */
     uint64_t values;      /* About what the values take; 0 while the store is far from its limit. */
     uint64_t values_most; /* With more, a floor in which all have changed would not fit. */
+    uint64_t forks;       /* As values, for the contested events and copies that forks have left. */
 };
 
 /* Shows the room. INVALID (size; or the store's table cannot measure), IO, DAMAGED, NOMEM. */

@@ -161,5 +161,6 @@ const struct json_field room_fields[] = {
     {ROOM(pruned)},
     {ROOM(values)},
     {ROOM(values_most)},
+    {ROOM(forks)},
     {0},
 };

@@ -128,13 +128,15 @@ static bool warn_of_values(const struct subject *subject, size_t label_width, st
 {
     struct gossip_room room;
 
-    if (!subject_room(subject, &room) || room.values <= room.values_most / 5 * 4)
+    if (!subject_room(subject, &room) || room.values + room.forks <= room.values_most / 5 * 4)
         return false;
     colour_add(text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-    text_print(text,
-               "values take about %s, and above %s a floor may not fit into --store-max; delete "
-               "values, or raise the limit\n",
-               units_write_size(room.values).text, units_write_size(room.values_most).text);
+    text_print(text, "values take about %s", units_write_size(room.values).text);
+    if (room.forks > 0)
+        text_print(text, " and the events of forks %s", units_write_size(room.forks).text);
+    text_print(text, ", and above %s a floor may not fit into --store-max; %sraise the limit\n",
+               units_write_size(room.values_most).text,
+               room.forks > room.values ? "" : "delete values, or ");
     return true;
 }
 

@@ -360,9 +360,13 @@ struct shown_full subject_full(const struct subject *subject)
     if (room.kept == GOSSIP_KEPT_BUSY || room.kept == GOSSIP_KEPT_UNSEALED)
         return SHOWN_FULL("the store is at --store-max, and cannot be pruned right now",
                           "try again in a moment");
+    if (room.forks > room.values && room.values + room.forks >= room.limit / 8)
+        return SHOWN_FULL(
+            "the store is at --store-max, and the events of a fork fill it",
+            "raise the limit at all nodes; --restorable prevents forks after restores");
     if (room.values < room.limit / 8)
         return SHOWN_FULL(
-            "--store-max leaves no room beside values, contested events and other files",
+            "--store-max leaves no room beside values and other files",
             "move other files out of the node's directory, write smaller events, or raise the "
             "limit");
     return SHOWN_FULL("the store is at --store-max, and values fill it",

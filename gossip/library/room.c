@@ -560,6 +560,7 @@ int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
                       .is_full = room_is_refused(gossip),
                       .kept = room->kept,
                       .values = room->weighing.last.bytes,
+                      .forks = room->weighing.last.forks,
                       .values_most = gossip->options.store_max == 0 ? 0 : usage.usable / 2},
                   sizeof(*ret_room));
     return GOSSIP_OK;

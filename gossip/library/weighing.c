@@ -2,15 +2,17 @@
 
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/floors/prune.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
 enum {
-    KEYS_AT_ONCE = 64,
+    READS_AT_ONCE = 64,
     PAUSE_PERIODS = 5,
-    PAUSE_MS_A_KEY = 2, /* So that weighing takes about a hundredth of the time. */
+    PAUSE_MS_A_READ = 2, /* So that weighing takes about a hundredth of the time. */
 };
 
 /* All values of a key count as large as the one that was read last. */
@@ -26,39 +28,96 @@ static int add_key(struct gossip_node *node, const char *key, struct weight *wei
         weight->bytes += prune_room_of(size + WEIGHT_OF_PROOF);
         weight->growth += siblings.events[i].delivery != 0 ? WEIGHT_OF_PROOF : 0;
     }
-    weight->keys++;
+    weight->reads++;
     siblings_clear(&siblings);
     return error == GOSSIP_ERR_DAMAGED ? GOSSIP_OK : error; /* Its reader is told. */
 }
 
+/* Each stage takes one step. It returns 1, or 0 at its end. */
+static int weigh_value(struct gossip_node *node, struct weighing *weighing)
+{
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    int result = key_index_next_key(node, weighing->after, weighing->so_far.reads > 0, key);
+
+    if (result <= 0)
+        return result;
+    memcpy(weighing->after, key, strlen(key) + 1);
+    result = add_key(node, key, &weighing->so_far);
+    return result < 0 ? result : 1;
+}
+
+static int weigh_kept_copy(struct gossip_node *node, struct weighing *weighing)
+{
+    struct kept_event copy = {.place = weighing->place};
+    int result = node->floor.exists ? kept_next(kept_of(node), "", &copy) : 0;
+
+    if (result > 0) {
+        weighing->place = copy.place;
+        weighing->so_far.forks += prune_room_of(copy.excerpt.frame.fields_size + WEIGHT_OF_PROOF);
+        weighing->so_far.reads++;
+    }
+    kept_event_clear(&copy);
+    return result == GOSSIP_ERR_DAMAGED ? 0 : result;
+}
+
+static int add_contested(void *context, const struct gossip_record *record)
+{
+    struct weight *weight = context;
+
+    weight->forks += prune_room_of(record->as.event.body_size);
+    return 0;
+}
+
+static int weigh_contested(struct gossip_node *node, struct weighing *weighing)
+{
+    struct gossip_dot *dot = &weighing->dot;
+
+    for (; dot->author < node->authors.count; *dot = (struct gossip_dot){dot->author + 1, 0}) {
+        const struct author *author = node->authors.items[dot->author];
+        int error;
+
+        dot->seq = most(most(dot->seq, author->stored.floor) + 1, author->stored.cut);
+        if (author->proof == NULL || dot->seq > author->stored.have)
+            continue;
+        weighing->so_far.reads++;
+        error = events_read(&node->contexts, dot->author, dot->seq, dot->seq, add_contested,
+                            &weighing->so_far);
+        return error < 0 && error != GOSSIP_ERR_DAMAGED ? error : 1;
+    }
+    return 0;
+}
+
 int weighing_work(struct gossip_node *node, struct weighing *weighing)
 {
-    uint64_t version = node->delivery + marks_version(&node->floor.marks) + node->floor.marks.taken;
+    static int (*const stages[WEIGH_DONE])(struct gossip_node *, struct weighing *) = {
+        [WEIGH_VALUES] = weigh_value,
+        [WEIGH_KEPT_COPIES] = weigh_kept_copy,
+        [WEIGH_CONTESTED] = weigh_contested,
+    };
+    uint64_t version = node->delivery + marks_version(&node->floor.marks) +
+                       node->floor.marks.taken + node->stats.contested;
     int result;
 
     if (node->keys == NULL || weighing->due_ms > node->now_ms ||
         (weighing->due_ms != 0 && weighing->version == version))
         return 0;
     weighing->due_ms = 0;
-    if (weighing->so_far.keys == 0)
+    if (weighing->so_far.reads == 0)
         weighing->version = version;
     result = key_index_prepare(node);
-    for (size_t i = 0; i < KEYS_AT_ONCE && result >= 0; i++) {
-        char key[GOSSIP_VALUE_KEY_MAX + 1];
-
-        result = key_index_next_key(node, weighing->after, weighing->so_far.keys > 0, key);
+    for (size_t i = 0; i < READS_AT_ONCE && result >= 0 && weighing->stage != WEIGH_DONE; i++) {
+        result = stages[weighing->stage](node, weighing);
         if (result == 0)
-            *weighing =
-                (struct weighing){.last = weighing->so_far,
-                                  .version = weighing->version,
-                                  .due_ms = node->now_ms + node_periods(node, PAUSE_PERIODS) +
-                                            PAUSE_MS_A_KEY * weighing->so_far.keys};
-        if (result <= 0)
-            break;
-        memcpy(weighing->after, key, strlen(key) + 1);
-        result = add_key(node, key, &weighing->so_far);
+            weighing->stage++;
     }
     if (result < 0)
         return result == GOSSIP_ERR_INDEXING || result == GOSSIP_ERR_DAMAGED ? 0 : result;
-    return weighing->due_ms == 0;
+    if (weighing->stage != WEIGH_DONE)
+        return 1;
+    *weighing = (struct weighing){.last = weighing->so_far,
+
+                                  .version = weighing->version,
+                                  .due_ms = node->now_ms + node_periods(node, PAUSE_PERIODS) +
+                                            PAUSE_MS_A_READ * weighing->so_far.reads};
+    return 0;
 }

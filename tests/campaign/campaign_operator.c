@@ -143,20 +143,8 @@ void operator_repeat(struct campaign *campaign)
 
 /* ---- Steps. ---- */
 
-static bool holds_contested(struct gossip *gossip)
-{
-    struct gossip_author author;
-
-    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
-        if (gossip->node->authors.items[i]->proof != NULL &&
-            gossip->node->authors.items[i]->stored.have >= author.cut)
-            return true;
-    }
-    return false;
-}
-
-/* Two things can be too large for a limit: values, and events behind a fork's cut, which are never
- * pruned. The node says so. The limit is raised at most once. */
+/* Two things can be too large for a limit: values, and the events of a fork, which are never
+ * pruned. The node weighs both, and warns. The limit is raised at most once. */
 static bool raise_limit(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
@@ -167,7 +155,7 @@ static bool raise_limit(struct campaign *campaign, unsigned node)
         gossip_room(world_gossip(world, node), &room) < 0 ||
         gossip_floor(world_gossip(world, node), &floor) < 0 ||
         !(floor.gap == GOSSIP_GAP_UNSAVED || room.is_full) ||
-        !(room.values > room.values_most || holds_contested(world_gossip(world, node))))
+        room.values + room.forks <= room.values_most)
         return false;
     world_raise_limit(world, 4);
     for (unsigned i = 0; i < world->count; i++) {

@@ -10,6 +10,7 @@ With GOSSIP_DISK_MINUTES=N, test_left_alone takes so long, on volumes of 64 MiB.
 import contextlib
 import fcntl
 import functools
+import itertools
 import json
 import os
 import pty
@@ -29,6 +30,7 @@ import strace_faults
 from cli_retention import ALL, RetentionFixture
 from clients import Clients, request
 from fixture import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, Connection, environment, wait_until
+from set_back import set_back
 
 MIB = 1 << 20
 PAGE = 4096
@@ -128,6 +130,27 @@ class DiskTest(RetentionFixture):
         for number in taken[:40]:
             wait_until(lambda number=number: self.call("a", "delete", f"k{number}").code == 0, "deletes")
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
+
+    def test_fork_that_fills_the_limit_is_named(self):
+        a, b = self.pair(*LIMIT)
+        a.end()
+        files = self.tree(self.path("a"))
+        a = self.up("a", *LIMIT, join=b)
+        self.write("a", 45, 20000)
+        self.do("a", "wait", "received", "a:46")
+        a.end()
+        b.end()
+        set_back(self.path("a"), files)
+        a = self.up("a", *LIMIT)
+        self.do("a", "publish", "another branch")
+        b = self.up("b", *LIMIT, join=a)
+        wait_until(lambda: self.one("b", "status")["disk"]["forks"] > 2 * 45 * 20000, "originals and copies count")
+        self.assertRegex(self.do("b", "status"), "and the events of forks .*; raise the limit")
+        keys = map(str, itertools.count())
+        wait_until(lambda: "the events of a fork fill it" in self.call("b", "put", next(keys), "v" * 30000).err, "b is full")
+        b.end()
+        self.up("b", "--store-max", "8MiB", join=a)
+        self.do("b", "put", "k", "v")
 
     def test_limit_is_checked(self):
         self.refuse_node(self.init(), USAGE, "--store-max", "--store-max", "1MB")

@@ -214,6 +214,15 @@ static void full_disks_wait_for_others(struct story *story)
 }
 ROOM_STORY(full_disks_wait_for_others)
 
+/* Asserts that forks take about as much room as so many large events. */
+static void assert_forks(struct world *world, unsigned node, uint64_t events)
+{
+    struct gossip_room room = {.size = sizeof(room)};
+
+    assert_int_equal(gossip_room(world_gossip(world, node), &room), GOSSIP_OK);
+    assert_in_range(room.forks, events * LARGE, events * LARGE * 11 / 10);
+}
+
 /* n1 knows of its fork, and fills up. Only n3, which is absent, has the end of the other branch. */
 static void branch_of_an_absent_member_is_written_again(struct story *story)
 {
@@ -236,6 +245,8 @@ static void branch_of_an_absent_member_is_written_again(struct story *story)
     world_run(world, 2 * ABSENT);
     for (; try_write(world, 0, key, 0) == GOSSIP_OK; key[0]++)
         assert_true(key[0] < 'z');
+    world_run(world, STORY_MINUTE_MS);
+    assert_forks(world, 0, 60); /* The originals, and their copies. */
     world_raise_limit(world, 4);
     for (unsigned i = 0; i < 3; i++) {
         world_stop(world, i);
@@ -269,11 +280,13 @@ static void contested_events_wait_for_their_author(struct story *story)
     for (; try_write(world, 1, key, 0) == GOSSIP_OK; key[0]++)
         assert_true(key[0] < 'z');
     world_run(world, 2 * ABSENT);
+    assert_forks(world, 1, 80);
     assert_int_equal(try_write(world, 1, key, 0), GOSSIP_ERR_FULL);
     assert_int_equal(world_gossip(world, 1)->node->authors.cut->stored.floor, 0);
     assert_true(world_evict_by(world, 0, 2));
     world_run(world, STORY_MINUTE_MS);
     assert_int_equal(try_write(world, 1, key, 0), GOSSIP_OK);
+    assert_forks(world, 1, 0);
     story_end(story);
 }
 ROOM_STORY(contested_events_wait_for_their_author)
