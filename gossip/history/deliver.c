@@ -155,6 +155,8 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
 
     assert(chain->mentions == author->stored.mentions);
     author->stored.have = chain->seq;
+    if (event.context != NULL)
+        context_note_stored(&node->contexts, number);
     if (!is_kept)
         author->stored.floor = chain->seq;
     memcpy(author->stored.head_hash, chain->hash, GOSSIP_HASH_SIZE);

@@ -145,11 +145,9 @@ static void judge_self(struct gossip *gossip, struct gossip_health *health)
     uint64_t alone_ms = UINT64_MAX;
     bool is_alone = true;
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.current[i]];
 
-        if (!holdings_takes_part(peer))
-            continue;
         if (peer->state != GOSSIP_PEER_ALIVE) {
             alone_ms = least(alone_ms, unheard_ms(node, peer));
             continue;

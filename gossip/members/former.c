@@ -11,6 +11,16 @@ bool former_is_member(const struct gossip_node *node, const struct peer *peer)
            (rights_expiry_ms(peer->certificate.rights) != 0 && absence_is_over_limit(node, peer));
 }
 
+/* A peer keeps its number. To search for thousands would take milliseconds of each request. */
+static uint32_t peer_of(const struct gossip_node *node, struct author *author)
+{
+    uint32_t peer =
+        author->member != 0 ? author->member - 1 : peers_find_key(&node->peers, author->stored.key);
+
+    author->member = peer == NO_PEER ? 0 : peer + 1;
+    return peer;
+}
+
 bool *former_find(const struct gossip_node *node)
 {
     const struct gossip_author_record **latest = calloc(node->peers.count + 1, sizeof(*latest));
@@ -18,7 +28,7 @@ bool *former_find(const struct gossip_node *node)
 
     for (uint32_t i = 0; is_former != NULL && i < node->authors.count; i++) {
         const struct gossip_author_record *author = &node->authors.items[i]->stored;
-        uint32_t peer = peers_find_key(&node->peers, author->key);
+        uint32_t peer = peer_of(node, node->authors.items[i]);
 
         if (peer == NO_PEER) {
             is_former[i] = i != node->self && identity_had_key(node->identity, author->key);

@@ -38,11 +38,12 @@ struct base {
  * follow the stored ones without a gap, and the first of them is blocked. Only an own author has
  * in_run.first_written, and the last own event of a batch has a seal. */
 struct author {
-    struct gossip_author_record stored;   /* As on disk once this batch is saved. */
-    bool dirty;                           /* stored differs from what is on disk. */
-    bool head_sealed;                     /* Whether the newest stored event has a seal. */
-    uint64_t saved;                       /* stored.have on disk. */
-    uint64_t saved_unsealed;              /* stored.unsealed_size on disk. */
+    struct gossip_author_record stored; /* As on disk once this batch is saved. */
+    bool dirty;                         /* stored differs from what is on disk. */
+    bool head_sealed;                   /* Whether the newest stored event has a seal. */
+    uint32_t member;         /* Only for former.c: 1 + the peer with its key; 0: not found yet. */
+    uint64_t saved;          /* stored.have on disk. */
+    uint64_t saved_unsealed; /* stored.unsealed_size on disk. */
     uint8_t saved_hash[GOSSIP_HASH_SIZE]; /* stored.head_hash on disk. */
     ptrdiff_t batch_first;                /* Its events in this batch: see batch.h. */
     ptrdiff_t batch_last;

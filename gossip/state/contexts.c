@@ -355,6 +355,14 @@ int context_of_record(struct contexts *contexts, const struct gossip_event_recor
     return context_of(contexts, event->author, event->seq, ret_clock);
 }
 
+void context_note_stored(struct contexts *contexts, uint32_t author)
+{
+    struct context_slot *slot = slot_of(contexts, author);
+
+    if (slot->author == author && slot->seq == 0)
+        slot->seq = contexts->authors->items[author]->stored.have;
+}
+
 int context_after(struct contexts *contexts, uint32_t number, const struct frame *frame,
                   const struct gossip_vclock **ret_clock)
 {

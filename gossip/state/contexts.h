@@ -60,6 +60,9 @@ int context_of_record(struct contexts *contexts, const struct gossip_event_recor
 int context_after(struct contexts *contexts, uint32_t author, const struct frame *frame,
                   const struct gossip_vclock **ret_clock);
 
+/* Call this once that event is stored. The next checkpoint then starts from its context. */
+void context_note_stored(struct contexts *contexts, uint32_t author);
+
 /* The author that an entry in a frame of author names; NO_AUTHOR if it is unknown. */
 uint32_t context_author(const struct contexts *contexts, const struct author *author,
                         const struct frame_entry *entry);

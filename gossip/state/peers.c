@@ -163,12 +163,13 @@ void peers_clear(struct peers *peers)
         gossip_wipe(peers->items[i]->pair_key, sizeof(peers->items[i]->pair_key));
         free(peers->items[i]->pull.seen);
         free(peers->items[i]->pull.wants);
-        free(peers->items[i]->greeting.body);
         free(peers->items[i]->spread.ids);
         path_drop_pieces(&peers->items[i]->path);
         gossip_vclock_clear(&peers->items[i]->holdings.clock);
         for (size_t j = 0; j < WITNESSES_OF_PEER && peers->items[i]->rings != NULL; j++)
             free(peers->items[i]->rings->witnesses[j]);
+        if (peers->items[i]->rings != NULL)
+            free(peers->items[i]->rings->greeting.body);
         free(peers->items[i]->rings);
         free(peers->items[i]);
     }
@@ -348,11 +349,18 @@ void peer_forget_holdings(struct peer *peer)
     peer->holdings = (struct holdings){0};
 }
 
+int peer_make_rings(struct peer *peer)
+{
+    if (peer->rings == NULL)
+        peer->rings = calloc(1, sizeof(*peer->rings));
+    return peer->rings == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
 int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
 {
     size_t place = peer->past_boot_count;
 
-    if (peer->rings == NULL && (peer->rings = calloc(1, sizeof(*peer->rings))) == NULL)
+    if (peer_make_rings(peer) < 0)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < past_boots_kept(peer); i++) {
         if (peer->rings->past_boots[i] == boot_id)
@@ -383,7 +391,7 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->spread =
         /* The new process has told us nothing yet, and we have told it nothing. */
         (struct spread_peer){0};
-    replay_reset(&peer->window, counter);
+    replay_reset(&peer->rings->window, counter);
     return GOSSIP_OK;
 }
 

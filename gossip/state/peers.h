@@ -170,6 +170,9 @@ enum peer_shown {
 
 /* The last few of each. Most former members never need this memory. */
 struct peer_rings {
+    struct heard_greeting greeting; /* The one with the greatest boot count. */
+    struct heard_hellos hellos;
+    struct replay_window window;
     uint64_t past_boots[PAST_BOOTS_KEPT];
     /* Our exchanges with it. An answer may come after we have stopped waiting. */
     uint8_t asked[EXCHANGES_KEPT][GOSSIP_NONCE_SIZE];
@@ -193,20 +196,17 @@ struct peer {
     struct gossip_address advertised; /* Where it says that others reach it. Port 0: nowhere. */
     unsigned advertise;               /* So many more exchanges tell it ours. */
 
-    uint64_t boot_count;            /* From its last hello or welcome. */
-    struct heard_greeting greeting; /* The one with the greatest boot count. */
-    struct heard_hellos hellos;
+    uint64_t boot_count;   /* From its last hello or welcome. */
     struct bucket told;    /* Limits how many addresses we try because this peer named them. */
     struct bucket greeted; /* Limits hellos to its unproven addresses: one a second. */
     struct bucket digests; /* Limits the digests and trie walks that it sends. */
     bool has_boot;         /* boot_id and address are proven. */
     uint64_t boot_id;
-    struct peer_rings *rings; /* Not NULL once it has a boot. */
+    struct peer_rings *rings; /* Not NULL once it has greeted or has a boot. */
     size_t past_boot_count;   /* How many earlier boots there were. */
-    struct replay_window window;
-    uint64_t counter;  /* Counter of the last box that we sent to it. */
-    bool has_token;    /* It gave us a token; our digests carry the token back. */
-    uint64_t token_ms; /* When we received the token. */
+    uint64_t counter;         /* Counter of the last box that we sent to it. */
+    bool has_token;           /* It gave us a token; our digests carry the token back. */
+    uint64_t token_ms;        /* When we received the token. */
     uint8_t token[GOSSIP_TOKEN_SIZE];
     bool heard;           /* It has sent something valid since this process started. */
     uint64_t heard_ms;    /* When it last did. */
@@ -388,6 +388,15 @@ void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no lon
 /* Notes that something valid has come from peer. So the peer is there: it has missed nothing, and
  * nobody need be asked about it any more. */
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
+
+/* Gives peer its rings, if it has none. NOMEM. */
+int peer_make_rings(struct peer *peer);
+
+/* The greatest counter of a box from its present boot; 0: there was none. */
+static inline uint64_t peer_last_box(const struct peer *peer)
+{
+    return peer->rings == NULL ? 0 : peer->rings->window.greatest;
+}
 
 void peer_note_alive(struct peers *peers, struct peer *peer);
 

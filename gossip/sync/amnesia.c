@@ -241,7 +241,7 @@ static int ask(struct gossip_node *node, size_t index)
     struct amnesia *amnesia = &node->amnesia;
 
     amnesia->asked[index].attempts++;
-    amnesia->asked[index].counter = node->peers.items[amnesia->asked[index].peer]->window.greatest;
+    amnesia->asked[index].counter = peer_last_box(node->peers.items[amnesia->asked[index].peer]);
     amnesia->asked[index].due_ms =
         node->now_ms + peer_patience(node->peers.items[amnesia->asked[index].peer]);
     return amnesia_ask(node, amnesia->asked[index].peer);

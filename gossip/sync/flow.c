@@ -195,7 +195,7 @@ static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)
     const struct peer *peer = flow->peer;
     struct ack ack = {.asks = asks,
                       .request = peer->pull.open ? peer->pull.request : 0,
-                      .greatest = peer->window.greatest};
+                      .greatest = peer_last_box(peer)};
     uint8_t message[ACK_SIZE_MAX];
     uint64_t span = ACK_BITS_LEAST;
 
@@ -208,7 +208,7 @@ static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)
     flow->oldest[0] = 0;
     ack.size = (size_t)(least(span, ACK_BITS_MOST) + 7) / 8;
     for (uint64_t counter = ack.greatest; ack_covers(&ack, counter); counter--) {
-        if (!replay_is_new(&peer->window, counter))
+        if (!replay_is_new(&peer->rings->window, counter))
             ack_add(&ack, counter);
     }
     flow->unacked = 0;

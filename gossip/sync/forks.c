@@ -231,7 +231,7 @@ enum { BOOT_MAX = 1 + GOSSIP_SIGNATURE_SIZE + GOSSIP_HELLO_SIZE };
  * then has room for only a few hashes; a peer that starts asks for one. */
 static void show_boot(const struct peer *peer, uint8_t boot[BOOT_MAX], struct wire_hashes *hashes)
 {
-    const struct heard_greeting *heard = &peer->greeting;
+    const struct heard_greeting *heard = &peer->rings->greeting;
 
     if (heard->boot_count == 0 || heard->boot_id == peer->boot_id)
         return;

@@ -243,7 +243,7 @@ static bool has_heard(const struct heard_hellos *heard, const uint8_t *nonce)
  * can send them again, from any address. Known hellos get no answer. The others use up only the
  * budget of the node that signed them. */
 static enum gossip_verdict screen_hello(struct gossip_node *node, const uint8_t *key,
-                                        const struct wire_hello *hello)
+                                        const struct wire_hello *hello, int *ret_error)
 {
     uint32_t number = peers_find_key(&node->peers, key);
     struct heard_hellos *heard = &node->greeter.own_hellos;
@@ -251,8 +251,10 @@ static enum gossip_verdict screen_hello(struct gossip_node *node, const uint8_t 
     bool may_look;
 
     if (number != NO_PEER) {
-        heard = &node->peers.items[number]->hellos;
-        boot_count = node->peers.items[number]->greeting.boot_count;
+        if (peer_make_rings(node->peers.items[number]) < 0)
+            return no_room(GOSSIP_ERR_NOMEM, ret_error);
+        heard = &node->peers.items[number]->rings->hellos;
+        boot_count = node->peers.items[number]->rings->greeting.boot_count;
     }
     if (number == NO_PEER && !members_is_self(node, key))
         may_look = bucket_take_one(&node->greeter.strangers, &of_strangers, node->now_ms);
@@ -320,17 +322,22 @@ static int answer_hello(struct gossip_node *node, uint32_t number,
 static int note_greeting(struct peer *peer, enum datagram_kind kind,
                          const struct greeting *greeting)
 {
-    peer->boot_count = greeting->message.boot_count;
-    if (peer->boot_count < peer->greeting.boot_count || greeting->body_size > GOSSIP_HELLO_SIZE)
-        return GOSSIP_OK;
-    if (peer->greeting.body == NULL && (peer->greeting.body = malloc(GOSSIP_HELLO_SIZE)) == NULL)
+    struct heard_greeting *heard;
+
+    if (peer_make_rings(peer) < 0)
         return GOSSIP_ERR_NOMEM;
-    peer->greeting.boot_count = peer->boot_count;
-    peer->greeting.boot_id = greeting->message.boot_id;
-    peer->greeting.kind = (uint8_t)kind;
-    memcpy(peer->greeting.signature, greeting->signature, GOSSIP_SIGNATURE_SIZE);
-    peer->greeting.size = greeting->body_size;
-    memcpy(peer->greeting.body, greeting->body, greeting->body_size);
+    heard = &peer->rings->greeting;
+    peer->boot_count = greeting->message.boot_count;
+    if (peer->boot_count < heard->boot_count || greeting->body_size > GOSSIP_HELLO_SIZE)
+        return GOSSIP_OK;
+    if (heard->body == NULL && (heard->body = malloc(GOSSIP_HELLO_SIZE)) == NULL)
+        return GOSSIP_ERR_NOMEM;
+    heard->boot_count = peer->boot_count;
+    heard->boot_id = greeting->message.boot_id;
+    heard->kind = (uint8_t)kind;
+    memcpy(heard->signature, greeting->signature, GOSSIP_SIGNATURE_SIZE);
+    heard->size = greeting->body_size;
+    memcpy(heard->body, greeting->body, greeting->body_size);
     return GOSSIP_OK;
 }
 
@@ -394,7 +401,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
     if (!certificate_read(node->crypto, &arena, greeting->message.certificate.data,
                           greeting->message.certificate.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
-    verdict = screen_hello(node, certificate.key, &greeting->message);
+    verdict = screen_hello(node, certificate.key, &greeting->message, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     if (members_is_self(node, certificate.key)) {
@@ -424,7 +431,9 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
                          ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
-    note_hello(&node->peers.items[peer]->hellos, greeting->message.nonce);
+    if (peer_make_rings(node->peers.items[peer]) < 0)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
+    note_hello(&node->peers.items[peer]->rings->hellos, greeting->message.nonce);
     if (node->peers.items[peer]->end != NULL) {
         int result =
             door_update_former(node, peer, entry, &datagram->address, greeting->message.nonce);
@@ -452,7 +461,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
      * still alive. */
     if (*ret_error >= 0 && node->peers.items[peer]->state == GOSSIP_PEER_ALIVE &&
         node->peers.items[peer]->boot_id != greeting->message.boot_id &&
-        greeting->message.boot_count >= node->peers.items[peer]->greeting.boot_count &&
+        greeting->message.boot_count >= node->peers.items[peer]->rings->greeting.boot_count &&
         !peer_has_open_exchange(node->peers.items[peer]))
         peer_want_exchange(&node->peers, node->peers.items[peer]);
     return GOSSIP_DATAGRAM_ACCEPTED;

@@ -63,7 +63,7 @@ static void begin_round(struct gossip_node *node)
         struct peer *peer = node->peers.items[i];
 
         peer->vouch = VOUCH_ASKED;
-        peer->vouch_after = peer->window.greatest;
+        peer->vouch_after = peer_last_box(peer);
         revocations_doubt_same(peer);
         if (must_answer(peer) && patience < peer_patience(peer))
             patience = peer_patience(peer);

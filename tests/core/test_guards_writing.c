@@ -167,7 +167,7 @@ GUARD(only_a_fresh_answer_without_more_events_vouches)
         if (why != UNASKED)
             OK(reboot_time(n1));
         n1->amnesia.reboot.may_lack_events = why != IS_SURE;
-        n1->step.box_counter = peer->window.greatest + (why != OLD_BOX);
+        n1->step.box_counter = peer_last_box(peer) + (why != OLD_BOX);
         hashes.author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1)->stored.id;
         put_fixed(entries, 1, 8);
         put_fixed(entries + WIRE_HASHES_ENTRY_SIZE, 2, 8);
@@ -230,7 +230,7 @@ GUARD(later_boot_in_a_vouching_answer_is_evidence)
     for (int is_full = 0; is_case(is_full, 3); is_full++) {
         halt(2);
         begin_doubt();
-        peer_of(n2, n1)->greeting.boot_id++;
+        peer_of(n2, n1)->rings->greeting.boot_id++;
         n1->amnesia.known_boot = 0;
         n1->amnesia.is_minted = false;
         n1->amnesia.asked_count = 0;
