@@ -159,7 +159,7 @@ static const char *gap_sentence(enum gossip_gap gap, bool is_limited)
 {
     if (is_limited && (gap == GOSSIP_GAP_WAITING || gap == GOSSIP_GAP_IGNORED))
         return "that peer is limited, so this node ignores its floor: let this node reach a member "
-               "without a limit; if none is left, run `gossip take-floor`";
+               "without a limit; if none is left, run `gossip take-floor --force NAME`";
     switch (gap) {
     case GOSSIP_GAP_NONE:
         break;

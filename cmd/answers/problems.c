@@ -23,7 +23,7 @@ static const struct {
                           "event opens a new epoch"},
     [PROBLEM_EVICTED] = {"evicted",
                          "the cluster has evicted this node; ask whoever looks after the cluster. "
-                         "If it was only removed, stop it, and run `gossip join` in its directory"},
+                         "If it was only removed, stop it, and run `gossip join` with its --dir"},
     [PROBLEM_ALONE] =
         {"alone",
          "there should be other nodes, and none of them answers; look at `gossip peers`; if "
@@ -45,7 +45,8 @@ static const struct {
     [PROBLEM_NO_VALUES] =
         {"no-values",
          "the node is fetching its values; `gossip wait caught-up` waits for that. A new node "
-         "needs a member that has them all: start one, or `gossip remove` those that are gone"},
+         "needs a member that has them all: start one, or `gossip remove` those that are gone. "
+"If this lasts, look at `gossip status`"},
     [PROBLEM_STUCK] = {"stuck",
                        "a member has events that do not arrive here; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",

@@ -36,7 +36,7 @@ const struct command command_take_floor = {
     .summary = "go on without the events that a member has pruned too early",
     .usage = "[--dir D] [--force] [--json] NAME",
     .text =
-        "Ends the gap `ignored` that `gossip status` shows. The running node takes the values of\n"
+        "Ends a gap, if `gossip status` advises that. The running node takes the values of\n"
         "the member NAME in place of the events that this member has pruned.\n",
     .notes =
         "A value that the member lacks is then gone here too. The node first saves the events\n"
