@@ -86,6 +86,13 @@ static const struct peer *listed(const struct gossip_node *node, size_t index)
     return peers->items[listed_count(node) == peers->count ? index : peers->current[index]];
 }
 
+/* Whether to list the peers that we hear. At a tie, is_remote() understands the other list only if
+ * that has the former members. */
+static bool hears_few(const struct gossip_node *node, size_t heard)
+{
+    return 2 * heard < listed_count(node) + (listed_count(node) != node->peers.count);
+}
+
 /* XOR over the ids of the peers that we do not hear: one number for the set. If tell() lists the
  * peers that we hear, a new one of these changes the number too. */
 static uint64_t unheard(const struct gossip_node *node)
@@ -99,7 +106,7 @@ static uint64_t unheard(const struct gossip_node *node)
         else
             heard++;
     }
-    return 2 * heard < listed_count(node) ? set + heard : set;
+    return hears_few(node, heard) ? set + heard : set;
 }
 
 /* A peer has told us whom it hears. A node that it does not hear may be gone: if we have not heard
@@ -227,7 +234,7 @@ static int tell(struct gossip_node *node, uint32_t number)
 
     for (size_t i = 0; i < listed_count(node); i++)
         heard += listed(node, i)->state == GOSSIP_PEER_ALIVE;
-    if (heard < listed_count(node) - heard && heard <= GOSSIP_SPREAD_IDS)
+    if (hears_few(node, heard) && heard <= GOSSIP_SPREAD_IDS)
         spread.hears = collect(node, true, ids);
     else
         spread.misses = collect(node, false, ids);

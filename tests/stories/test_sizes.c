@@ -512,6 +512,18 @@ static void cut_is_told_among_former_members(struct story *story)
     story_end(story);
 }
 
+static void leaf_is_known_among_former_members(struct story *story)
+{
+    struct world *world = begin(story, 3, MESH, (struct world_options){0});
+
+    world_run(world, SECONDS(30));
+    add_former(world, GOSSIP_SPREAD_IDS);
+    lay_out(world, 3, LINE);
+    world_run(world, MINUTES(3));
+    assert_true(peer_at(world, 1, 2)->spread.hears_only);
+    story_end(story);
+}
+
 static void tell_at_sizes(story_teller *teller, unsigned limit)
 {
     const char *asked = getenv("GOSSIP_TEST_NODES");
@@ -545,6 +557,7 @@ WITH_SEEDS(word_of_a_patient_node, 20)
 WITH_SEEDS(word_of_an_unaware_node, 8)
 WITH_SEEDS(quick_after_a_cut, 20)
 WITH_SEEDS(cut_is_told_among_former_members, 1)
+WITH_SEEDS(leaf_is_known_among_former_members, 2)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
 AT_SIZES(quiet_in_layouts, 64)
@@ -565,6 +578,7 @@ int main(int count, char **arguments)
         STORY_TEST(word_of_an_unaware_node),
         STORY_TEST(quick_after_a_cut),
         STORY_TEST(cut_is_told_among_former_members),
+        STORY_TEST(leaf_is_known_among_former_members),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
         STORY_TEST(quiet_in_layouts),
