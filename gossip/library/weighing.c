@@ -46,17 +46,37 @@ static int weigh_value(struct gossip_node *node, struct weighing *weighing)
     return result < 0 ? result : 1;
 }
 
-static int weigh_kept_copy(struct gossip_node *node, struct weighing *weighing)
+/* How many authors a fork has cut, or else an eviction. */
+static size_t count_cuts(const struct gossip_node *node, bool of_forks)
 {
-    struct kept_event copy = {.place = weighing->place};
-    int result = node->floor.exists ? kept_next(kept_of(node), "", &copy) : 0;
+    size_t count = 0;
 
-    if (result > 0) {
-        weighing->place = copy.place;
-        weighing->so_far.forks += prune_room_of(copy.excerpt.frame.fields_size + WEIGHT_OF_PROOF);
-        weighing->so_far.reads++;
-    }
-    kept_event_clear(&copy);
+    for (const struct author *author = node->authors.cut; author != NULL; author = author->next_cut)
+        count += (author->proof != NULL) == of_forks;
+    return count;
+}
+
+static bool is_of_fork(const struct gossip_node *node, const struct kept_event *kept)
+{
+    const struct author *author = authors_get(&node->authors, kept->excerpt.author);
+
+    if (author != NULL && author_is_contested(author, kept->excerpt.seq))
+        return !author_is_taken_back(author, kept->excerpt.seq);
+    return place_key(&kept->place)[0] == '\0';
+}
+
+/* Copies have the empty key. Contested values can have any. */
+static int weigh_kept(struct gossip_node *node, struct weighing *weighing)
+{
+    struct kept_event kept = {.place = weighing->place};
+    int result =
+        node->floor.exists ? kept_next(kept_of(node), weighing->has_fork ? NULL : "", &kept) : 0;
+
+    if (result > 0 && is_of_fork(node, &kept))
+        weighing->so_far.forks += prune_room_of(kept.excerpt.frame.fields_size + WEIGHT_OF_PROOF);
+    weighing->so_far.reads += result > 0;
+    weighing->place = kept.place;
+    kept_event_clear(&kept);
     return result == GOSSIP_ERR_DAMAGED ? 0 : result;
 }
 
@@ -87,23 +107,29 @@ static int weigh_contested(struct gossip_node *node, struct weighing *weighing)
     return 0;
 }
 
+static uint64_t version_of(const struct gossip_node *node)
+{
+    return node->delivery + marks_version(&node->floor.marks) + node->floor.marks.taken +
+           node->stats.contested + count_cuts(node, false);
+}
+
 int weighing_work(struct gossip_node *node, struct weighing *weighing)
 {
     static int (*const stages[WEIGH_DONE])(struct gossip_node *, struct weighing *) = {
         [WEIGH_VALUES] = weigh_value,
-        [WEIGH_KEPT_COPIES] = weigh_kept_copy,
+        [WEIGH_KEPT] = weigh_kept,
         [WEIGH_CONTESTED] = weigh_contested,
     };
-    uint64_t version = node->delivery + marks_version(&node->floor.marks) +
-                       node->floor.marks.taken + node->stats.contested;
     int result;
 
     if (node->keys == NULL || weighing->due_ms > node->now_ms ||
-        (weighing->due_ms != 0 && weighing->version == version))
+        (weighing->due_ms != 0 && weighing->version == version_of(node)))
         return 0;
     weighing->due_ms = 0;
-    if (weighing->so_far.reads == 0)
-        weighing->version = version;
+    if (weighing->so_far.reads == 0) {
+        weighing->version = version_of(node);
+        weighing->has_fork = count_cuts(node, true) > 0;
+    }
     result = key_index_prepare(node);
     for (size_t i = 0; i < READS_AT_ONCE && result >= 0 && weighing->stage != WEIGH_DONE; i++) {
         result = stages[weighing->stage](node, weighing);
@@ -115,7 +141,6 @@ int weighing_work(struct gossip_node *node, struct weighing *weighing)
     if (weighing->stage != WEIGH_DONE)
         return 1;
     *weighing = (struct weighing){.last = weighing->so_far,
-
                                   .version = weighing->version,
                                   .due_ms = node->now_ms + node_periods(node, PAUSE_PERIODS) +
                                             PAUSE_MS_A_READ * weighing->so_far.reads};

@@ -22,12 +22,13 @@ struct weight {
 struct weighing {
     struct weight last; /* Of the last whole pass. */
     struct weight so_far;
-    enum { WEIGH_VALUES, WEIGH_KEPT_COPIES, WEIGH_CONTESTED, WEIGH_DONE } stage;
+    enum { WEIGH_VALUES, WEIGH_KEPT, WEIGH_CONTESTED, WEIGH_DONE } stage;
     /* Where each stage goes on. */
     char after[GOSSIP_VALUE_KEY_MAX + 1];
     struct place place;
     struct gossip_dot dot;
     uint64_t version; /* Of the store, when the pass began. */
+    bool has_fork;    /* Then. */
     uint64_t due_ms;  /* No pass begins before then; 0: one is under way. */
 };
 

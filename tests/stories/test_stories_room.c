@@ -497,6 +497,35 @@ static void eviction_frees_the_room(struct story *story)
 }
 ROOM_STORY(eviction_frees_the_room)
 
+/* n2 has pruned the puts of n1 when n3 and n4 find the fork. It has room, and prunes no more. */
+static void contested_values_are_weighed(struct story *story)
+{
+    struct world *world = begin(story, 4, 4 * MIB);
+
+    story_back_up(world, 0);
+    world_stop(world, 2);
+    write_values(world, 30);
+    story_meet(world);
+    world_run(world, 2 * ABSENT);
+    prune_all(world, 1);
+    story_set_back(world, 0);
+    story_tells(world, 0, "another branch");
+    story_part_all(world);
+    story_link(world, 0, 2);
+    world_start(world, 2);
+    story_await(world, 2, 0, 1);
+    world_stop(world, 0);
+    story_settle(world);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(world_gossip(world, 1)->node->authors.cut->stored.floor, 30);
+    assert_forks(world, 1, 30);
+    assert_true(world_evict_by(world, 0, 2));
+    world_run(world, STORY_MINUTE_MS);
+    assert_forks(world, 1, 0);
+    story_end(story);
+}
+ROOM_STORY(contested_values_are_weighed)
+
 /* One large event makes the log longer than its share, while the database is still small. */
 static void long_log_is_cut(struct story *story)
 {
@@ -529,6 +558,7 @@ int main(void)
         STORY_TEST(pruning_gets_past_small_values),
         STORY_TEST(patch_survives_crashes),
         STORY_TEST(eviction_frees_the_room),
+        STORY_TEST(contested_values_are_weighed),
         STORY_TEST(long_log_is_cut),
     };
 
