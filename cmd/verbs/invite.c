@@ -7,6 +7,7 @@
 #include "cmd/args/amount.h"
 #include "cmd/args/rights.h"
 #include "cmd/client/directory.h"
+#include "cmd/server/invite/book.h"
 #include "cmd/server/invite/datagrams.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/base/hex.h"
@@ -103,11 +104,12 @@ static const struct command_option options[] = {
      .value = "N",
      .text = "how many nodes it admits, up to 10000 (1)"},
     {.name = "for",
-     OPTION_TIME(struct invite_options, for_ms),
+     OPTION_AMOUNT(struct invite_options, for_ms, MEASURE_TIME, 0, 1, INVITE_FOR_MAX_MS),
      .value = "TIME",
      .text = "how long it is valid, up to 366d (1h)"},
     {.name = "expire-after",
-     OPTION_TIME(struct invite_options, expiry_ms),
+     OPTION_AMOUNT(struct invite_options, expiry_ms, MEASURE_TIME, 0, 1,
+                   UINT64_C(1000) * EXPIRY_MAX_S),
      .since = 3,
      .value = "TIME",
      .text =

@@ -199,6 +199,8 @@ class InviteTest(MembersFixture):
         self.check(result, DAMAGED, err=["line 3", "remove it"])
 
     def test_usage(self):
+        for option in "--for", "--expire-after":
+            self.assertIn(option, self.call("a", "invite", option, "367d").err)
         for words in (["--uses", "0"], ["--uses", "10001"], ["--for", "367d"], ["--for", "0s"],
                       ["--address", ":7001"], ["--rights", "all"], ["--list", "--uses", "2"]):
             with self.subTest(words=words):
