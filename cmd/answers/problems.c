@@ -46,7 +46,7 @@ static const struct {
         {"no-values",
          "the node is fetching its values; `gossip wait caught-up` waits for that. A new node "
          "needs a member that has them all: start one, or `gossip remove` those that are gone. "
-"If this lasts, look at `gossip status`"},
+         "If this lasts, look at `gossip status`"},
     [PROBLEM_STUCK] = {"stuck",
                        "a member has events that do not arrive here; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",

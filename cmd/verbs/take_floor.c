@@ -35,9 +35,8 @@ const struct command command_take_floor = {
     .offers = OFFER_AUTHOR,
     .summary = "go on without the events that a member has pruned too early",
     .usage = "[--dir D] [--force] [--json] NAME",
-    .text =
-        "Ends a gap, if `gossip status` advises that. The running node takes the values of\n"
-        "the member NAME in place of the events that this member has pruned.\n",
+    .text = "Ends a gap, if `gossip status` advises that. The running node takes the values of\n"
+            "the member NAME in place of the events that this member has pruned.\n",
     .notes =
         "A value that the member lacks is then gone here too. The node first saves the events\n"
         "that it loses as an export in its directory, and its log names the file.\n",
