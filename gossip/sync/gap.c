@@ -18,6 +18,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pages.h"
+#include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
 
 enum {
@@ -518,8 +519,16 @@ static int read_page(struct gossip_node *node, struct gap *gap)
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
                                      int *ret_error)
 {
-    return node->gap == NULL ? GOSSIP_DATAGRAM_UNASKED
-                             : fetch_receive(node, &node->gap->fetch, peer, message, ret_error);
+    struct gap *gap = node->gap;
+    enum gossip_verdict verdict;
+
+    if (gap == NULL)
+        return GOSSIP_DATAGRAM_UNASKED;
+    verdict = fetch_receive(node, &gap->fetch, peer, message, ret_error);
+    if (verdict == GOSSIP_DATAGRAM_ACCEPTED && gap->fetch.query.kind == QUERY_AUTHORS &&
+        node->peers.items[peer]->holdings.gap.state == GOSSIP_GAP_WAITING)
+        pull_note_progress(node);
+    return verdict;
 }
 
 int gap_time(struct gossip_node *node)

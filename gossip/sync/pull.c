@@ -283,6 +283,11 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     return node_send(node, number, MESSAGE_PULL, message, size);
 }
 
+void pull_note_progress(struct gossip_node *node)
+{
+    node->pulls.pulled_ms = node->now_ms;
+}
+
 bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer)
 {
     if (peer->pull.open || node->pulls.records_from_ms > node->now_ms)
@@ -497,6 +502,8 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
     if (!pull->open || !part->has_request || part->request != pull->request ||
         part->count > GOSSIP_RUN_SIZE_MAX)
         return GOSSIP_OK;
+    if (new_data && part->record.present)
+        pull_note_progress(node);
     if (new_data && part->run.present && is_asked_for(pull, &part->run))
         prolong_promise(node, number, &part->run);
     if (part->count == 0)

@@ -25,6 +25,10 @@ int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs
 /* Counts a part of the answer to a pull. verdict is what became of the part. NOMEM. */
 int pull_note_part(struct gossip_node *node, uint32_t peer, const struct wire_part *part,
                    enum gossip_verdict verdict);
+
+/* Call this when something has come that events must wait for: records, or a floor's authors. */
+void pull_note_progress(struct gossip_node *node);
+
 void pull_plan_repair(struct gossip_node *node);
 /* Whether the next pull from peer may ask for a long range of records. If so, no other may for a
  * while. */

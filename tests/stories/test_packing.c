@@ -14,6 +14,7 @@
 #include "gossip/base/least.h"
 #include "gossip/floors/repack.h"
 #include "gossip/library/service.h"
+#include "gossip/membership.h"
 #include "store/virtual/virtual_operations.h"
 #include "tests/campaign/campaign.h"
 #include "tests/support/former.h"
@@ -24,6 +25,7 @@ enum { NEVER = 1 << 30, OWN = 70, UNPRUNED = 10 };
 
 struct site {
     struct virtual_disk *disk;
+    const struct gossip_identity *identity; /* NULL: the one below. */
     struct gossip_store *store;
     struct gossip *gossip;
 };
@@ -33,8 +35,10 @@ static struct gossip_identity *identity;
 
 static int open_site(struct site *site, size_t pack_least)
 {
-    struct gossip_options options = {
-        .size = sizeof(options), .time = gossip_system_time(), .identity = identity};
+    struct gossip_options options = {.size = sizeof(options),
+                                     .time = gossip_system_time(),
+                                     .identity =
+                                         site->identity == NULL ? identity : site->identity};
     enum gossip_sqlite_mode mode = site->disk == NULL ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN;
     int error;
 
@@ -515,6 +519,59 @@ static void test_same_campaigns(void **state)
     assert_true(sets > 0);
 }
 
+static void assert_not_stuck_on_thin_link(struct world *world)
+{
+    struct virtual_link link = {.latency_ms = 10, .bandwidth = 4000, .queue_size = 4000};
+    struct gossip_health health = {.size = sizeof(health)};
+    struct gossip *joiner = world_gossip(world, 1);
+
+    virtual_network_set_default(world_network(world), &link);
+    for (unsigned second = 0; second < 50; second++, world_run(world, 1000)) {
+        OK(gossip_health(joiner, gossip_peer_count(joiner), &health));
+        assert_int_not_equal(health.progress, GOSSIP_PROGRESS_STUCK);
+    }
+    link.bandwidth = 0;
+    virtual_network_set_default(world_network(world), &link);
+}
+
+/* Over a thin link, the records and the floor's authors each take over half a minute. */
+static void test_slow_join_is_not_stuck(void **state)
+{
+    struct world *world = world_create(&(struct world_options){.nodes = 2,
+                                                               .store = WORLD_SQLITE,
+                                                               .crypto = WORLD_SODIUM,
+                                                               .unchecked = true,
+                                                               .stopped = true});
+    struct gossip_retention retention = {.size = sizeof(retention), .prunes_unread = true};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct writer archive = {0};
+    struct site site = {.disk = world_disk(world, 0), .identity = world_identity(world, 0)};
+    struct gossip *joiner;
+
+    (void)state;
+    world_start(world, 0);
+    world_stop(world, 0);
+    OK(open_site(&site, PACK_LEAST));
+    former_write(world_cluster(world), 600, put, &archive);
+    import(&site, archive);
+    do
+        OK(gossip_prune(site.gossip, &retention, &pruned));
+    while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
+    close_site(&site);
+    world_start(world, 0);
+    world_start(world, 1);
+    joiner = world_gossip(world, 1);
+    assert_not_stuck_on_thin_link(world);
+    assert_true(joiner->node->records.count < 1200);
+    for (; joiner->node->records.count < 1200; world_run(world, 10))
+        assert_true(world_now(world) < 400000);
+    assert_not_stuck_on_thin_link(world);
+    assert_int_equal(joiner->node->floor.marks.taken, 0);
+    world_run(world, 120000);
+    assert_int_equal(joiner->node->floor.marks.taken, 1);
+    world_destroy(world);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -526,6 +583,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_set_with_the_end_word),
         cmocka_unit_test(test_upgrade_of_a_damaged_store),
         cmocka_unit_test(test_damaged_references),
+        cmocka_unit_test(test_slow_join_is_not_stuck),
         cmocka_unit_test(test_same_campaigns),
     };
     int failed;
