@@ -45,8 +45,8 @@ static const struct {
     [PROBLEM_NO_VALUES] =
         {"no-values",
          "the node is fetching its values; `gossip wait caught-up` waits for that. A new node "
-         "needs a member that has them all: start one, or `gossip remove` those that are gone. "
-         "If this lasts, look at `gossip status`"},
+         "needs a member that has them all: start one, name one in --join, or `gossip remove` "
+         "those that are gone. If this lasts, look at `gossip status`"},
     [PROBLEM_STUCK] = {"stuck",
                        "a member has events that do not arrive here; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",
