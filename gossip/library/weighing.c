@@ -46,7 +46,7 @@ static int weigh_value(struct gossip_node *node, struct weighing *weighing)
     return result < 0 ? result : 1;
 }
 
-/* How many authors a fork has cut, or else an eviction. */
+/* Counts the authors that forks have cut; without of_forks, those that evictions have cut. */
 static size_t count_cuts(const struct gossip_node *node, bool of_forks)
 {
     size_t count = 0;

@@ -28,7 +28,7 @@ struct weighing {
     struct place place;
     struct gossip_dot dot;
     uint64_t version; /* Of the store, when the pass began. */
-    bool has_fork;    /* Then. */
+    bool has_fork;    /* Whether some author had forked when the pass began. */
     uint64_t due_ms;  /* No pass begins before then; 0: one is under way. */
 };
 

@@ -11,7 +11,7 @@ bool former_is_member(const struct gossip_node *node, const struct peer *peer)
            (rights_expiry_ms(peer->certificate.rights) != 0 && absence_is_over_limit(node, peer));
 }
 
-/* A peer keeps its number. To search for thousands would take milliseconds of each request. */
+/* Caches the peer's number, which never changes. Thousands of searches would slow each request. */
 static uint32_t peer_of(const struct gossip_node *node, struct author *author)
 {
     uint32_t peer =

@@ -70,7 +70,7 @@ void spread_set_pruned(struct spread_peer *peer, uint32_t author, bool is_pruned
         peer->pruned[bit / 8] &= (uint8_t) ~(1U << bit % 8);
 }
 
-/* The peers of which we tell whether we hear them. */
+/* How many peers a Spread message covers. listed() returns each of them. */
 static size_t listed_count(const struct gossip_node *node)
 {
     const struct peers *peers = &node->peers;
