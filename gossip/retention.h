@@ -88,6 +88,7 @@ struct gossip_room {
     uint64_t values;      /* About what the values take; 0 while the store is far from its limit. */
     uint64_t values_most; /* With more, a floor in which all have changed would not fit. */
     uint64_t forks;       /* As values, for the contested events and copies that forks have left. */
+    uint64_t borrowed;    /* gossip_options.store_spare while the node may use it; else 0. */
 };
 
 /* Shows the room. INVALID (size; or the store's table cannot measure), IO, DAMAGED, NOMEM. */
@@ -147,7 +148,7 @@ void gossip_saver_close(struct gossip_saver *saver);
 struct gossip_floor {
     size_t size;     /* sizeof(struct gossip_floor) */
     uint64_t events; /* Events below it. */
-    uint64_t kept;   /* Of those, how many stay: values, and copies written after forks. */
+    uint64_t kept;   /* Of those, how many stay: values, and copies after forks or their lists. */
     uint64_t taken;  /* How often this store has taken a floor. */
     enum gossip_gap gap;
     size_t member; /* If there is a gap: the number of that peer. */
@@ -192,9 +193,9 @@ struct gossip_floor_recovery {
     struct gossip_table *table; /* Of the old store. Not needed with gossip_sqlite_salvage(). */
     void (*tell_lost)(void *context, const char *key); /* A lost value. The key is not verified. */
     void *context;
-    uint64_t events;       /* Events below the new store's floor. */
-    uint64_t kept;         /* Of those, how many stay: values, and copies written after forks. */
-    uint64_t lost;         /* At least so many more had stayed in the old store. */
+    uint64_t events; /* Events below the new store's floor. */
+    uint64_t kept;   /* Of those, how many stay: values, and copies after forks or their lists. */
+    uint64_t lost;   /* At least so many more had stayed in the old store. */
     uint64_t lost_authors; /* Authors whose part of the floor is lost. */
 };
 

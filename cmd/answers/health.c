@@ -124,6 +124,20 @@ const char *health_explain(const struct subject *subject, size_t index,
     }
 }
 
+static bool warn_of_borrowing(const struct subject *subject, size_t label_width, struct text *text)
+{
+    struct gossip_room room;
+
+    if (!subject_room(subject, &room) || room.borrowed == 0)
+        return false;
+    colour_add(text, subject->colour, COLOUR_UNSURE, "warning", label_width);
+    text_print(text,
+               "the events of a fork and their copies do not fit into --store-max, so the node may "
+               "take %s more for a while\n",
+               units_write_size(room.borrowed).text);
+    return true;
+}
+
 static bool warn_of_values(const struct subject *subject, size_t label_width, struct text *text)
 {
     struct gossip_room room;
@@ -136,13 +150,15 @@ static bool warn_of_values(const struct subject *subject, size_t label_width, st
         text_print(text, " and the events of forks %s", units_write_size(room.forks).text);
     text_print(text, ", and above %s a floor may not fit into --store-max; %sraise the limit\n",
                units_write_size(room.values_most).text,
-               room.forks > room.values ? "" : "delete values, or ");
+               room.forks > room.values ? "start the node that has forked, remove it, or "
+                                        : "delete values, or ");
     return true;
 }
 
 size_t health_add_warnings(const struct subject *subject, size_t label_width, struct text *ret_text)
 {
-    size_t of_values = warn_of_values(subject, label_width, ret_text);
+    size_t of_values = warn_of_borrowing(subject, label_width, ret_text) ||
+                       warn_of_values(subject, label_width, ret_text);
     size_t of_keys = revocations_add_warnings(subject, label_width, ret_text);
     size_t authors = gossip_clock(subject->gossip)->count;
     size_t count = 0;

@@ -363,7 +363,7 @@ struct shown_full subject_full(const struct subject *subject)
     if (room.forks > room.values && room.values + room.forks >= room.limit / 8)
         return SHOWN_FULL(
             "the store is at --store-max, and the events of a fork fill it",
-            "raise the limit at all nodes; --restorable prevents forks after restores");
+            "start the node that has forked, or remove it; if it runs, raise the limit");
     if (room.values < room.limit / 8)
         return SHOWN_FULL(
             "--store-max leaves no room beside values and other files",

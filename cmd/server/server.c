@@ -23,6 +23,7 @@
 #include "cmd/server/api/microhttpd.h"
 #include "gossip/base/typed.h"
 #include "gossip/format/datagram.h"
+#include "gossip/base/least.h"
 #include "gossip/library/host.h"
 #include "transport/address.h"
 #include "transport/faults.h"
@@ -399,13 +400,17 @@ static int open_transport(struct gossip_server *server, const struct node_option
 static int find_store_max(const struct directory *directory, struct node_options *options)
 {
     struct statvfs volume;
+    uint64_t kib;
 
     if (fstatvfs(directory->descriptor, &volume) < 0)
         return complain_of_errno("cannot measure the volume of", directory->path,
                                  "give --store-max a size");
-    options->node.store_max =
-        (uint64_t)volume.f_blocks * volume.f_frsize / 1024 * options->store_percent / 100 >>
-        10 << 20;
+    kib = (uint64_t)volume.f_blocks * volume.f_frsize / 1024;
+    options->node.store_max = kib * options->store_percent / 100 >> 10 << 20;
+    /* The room that the manual leaves for repairs: two more stores, within nine tenths. */
+    if (options->store_percent < 90)
+        options->node.store_spare =
+            kib * least(2 * options->store_percent, 90 - options->store_percent) / 100 >> 10 << 20;
     if (options->node.store_max >= GOSSIP_STORE_MAX_LEAST)
         return GOSSIP_OK;
     complain(

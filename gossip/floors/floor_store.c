@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 #include "gossip/floors/anchor.h"
 #include "gossip/floors/proving.h"
 #include "gossip/history/branch.h"
@@ -396,6 +397,37 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
     return error;
 }
 
+int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t last_delivery)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_AUTHOR, .as.author = author->stored};
+    struct floor_commit commit;
+    int error;
+
+    assert(author->stored.floor + 1 == author->stored.cut && author->held_count == 0);
+    record.as.author.have = author->stored.floor;
+    memcpy(record.as.author.head_hash, author->cut_hash, GOSSIP_HASH_SIZE);
+    floor_commit_begin(node, kept_of(node), &commit);
+    commit.marks.last_gone = most(commit.marks.last_gone, last_delivery);
+    commit.marks.measured = commit.marks.passed;
+    commit.marks.bytes = 0;
+    commit.marks.skips++;
+    commit.marks.is_littered = 1;
+    error = batch_save(&commit.records, &record);
+    if (error >= 0)
+        error = floor_commit_prune(node, &commit);
+    floor_commit_clear(&commit);
+    if (error < 0)
+        return error;
+    author->stored = record.as.author;
+    author->tail = author_stored_chain(author);
+    author->head_sealed = true; /* Its excerpt has the seal. */
+    author->copied = (struct copied){0};
+    author_forget_unstored(author);
+    author_note_saved(author);
+    node->floor.swept = 0;
+    return GOSSIP_OK;
+}
+
 struct litter {
     struct gossip_dot last;
     size_t bytes;
@@ -416,13 +448,13 @@ static int sweep_events(struct gossip_node *node, struct floor_commit *commit, u
     struct litter litter = {0};
 
     for (; *number < node->authors.count; ++*number) {
-        uint64_t floor = node->authors.items[*number]->stored.floor;
+        uint64_t last = author_last_gone(node->authors.items[*number]);
         int result;
 
         litter.last = (struct gossip_dot){*number, 0};
-        result = floor == 0 ? 0
-                            : node->options.store->ops->read(node->options.store, *number, 1, floor,
-                                                             note_litter, &litter);
+        result = last == 0 ? 0
+                           : node->options.store->ops->read(node->options.store, *number, 1, last,
+                                                            note_litter, &litter);
         if (result >= 0 && litter.last.seq > 0 && floor_commit_remove(commit, litter.last) < 0)
             return GOSSIP_ERR_NOMEM;
         if (result != 0)

@@ -83,8 +83,12 @@ void floor_need(const struct gossip_node *node, enum gossip_need need);
 /* Gives the node the floors of a saved commit that has only raised them. */
 int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
 
-/* Removes some leftovers: events below the floor, and entries of the spare side. A patch there is
- * applied. */
+/* Makes an author end at its floor, which is right before its cut. Its contested events become
+ * leftovers; the last of them has this delivery number. */
+int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t last_delivery);
+
+/* Removes some leftovers: events below the floor or of a dropped branch, and entries of the spare
+ * side. A patch there is applied. */
 int floor_sweep(struct gossip_node *node);
 
 void floor_check(const struct gossip_node *node, const struct sample *sample);

@@ -1,6 +1,7 @@
 #include "gossip/floors/prune.h"
 
 #include "gossip/floors/raise.h"
+#include "gossip/floors/spent.h"
 #include "gossip/history/coverage.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
@@ -347,21 +348,21 @@ static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *
 }
 
 /* Whether a slice of this kind may take an event, as far as cuts and members decide: 1 or 0. */
-static int may_take(struct slice *slice, struct gossip_dot dot, bool is_taken_back)
+static int may_take(struct slice *slice, struct gossip_dot dot, bool is_spent)
 {
     const struct author *author = slice->node->authors.items[dot.author];
     int kept;
 
     if (dot.seq > author->stored.have)
         return 0;
-    if (is_taken_back || author_is_contested(author, dot.seq))
-        return is_taken_back && author_is_taken_back(author, dot.seq);
+    if (is_spent || author_is_contested(author, dot.seq))
+        return is_spent && spent_may_pass(slice->node, author, dot.seq);
     kept = ask_members(slice, dot);
     return kept < 0 ? kept : kept == GOSSIP_KEPT_NOTHING;
 }
 
 /* Takes an author's oldest event, if it may go and its causes are gone: 1 or 0. */
-static int take_oldest(struct slice *slice, uint32_t author, bool is_taken_back)
+static int take_oldest(struct slice *slice, uint32_t author, bool is_spent)
 {
     struct gossip_node *node = slice->node;
     struct floor_marks *marks = &slice->raise.commit.marks;
@@ -370,7 +371,7 @@ static int take_oldest(struct slice *slice, uint32_t author, bool is_taken_back)
     const struct gossip_event_record *event;
     const struct gossip_vclock *causes;
     struct frame frame;
-    int result = may_take(slice, (struct gossip_dot){author, seq}, is_taken_back);
+    int result = may_take(slice, (struct gossip_dot){author, seq}, is_spent);
 
     if (result <= 0)
         return result;
@@ -403,8 +404,8 @@ static int take_oldest(struct slice *slice, uint32_t author, bool is_taken_back)
 
 /* After a partition, two full nodes each hold the other's events behind their own, which only they
  * have. Neither could make room for the other by pruning in the order of delivery. That order also
- * passes over the events that an eviction has taken back. */
-static int pass_behind(struct slice *slice, bool is_taken_back)
+ * passes over contested events. */
+static int pass_behind(struct slice *slice, bool is_spent)
 {
     int result = 0;
 
@@ -414,12 +415,12 @@ static int pass_behind(struct slice *slice, bool is_taken_back)
         slice->stored += slice->node->authors.items[i]->stored.have - floor_in(slice, i);
     for (uint32_t i = 0; i < slice->node->authors.count && result >= 0; i++) {
         for (result = 1; result > 0 && !raise_is_full(&slice->raise);)
-            result = take_oldest(slice, i, is_taken_back);
+            result = take_oldest(slice, i, is_spent);
     }
     if (result < 0)
         return result;
     slice->raise.commit.marks.skips += slice->pruned->events > 0;
-    return slice->pruned->events > 0 || is_taken_back ? GOSSIP_KEPT_FOR_NOW : GOSSIP_KEPT_ONLY_COPY;
+    return slice->pruned->events > 0 || is_spent ? GOSSIP_KEPT_FOR_NOW : GOSSIP_KEPT_ONLY_COPY;
 }
 
 static bool has_overtaken(const struct gossip_node *node)
@@ -509,8 +510,10 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
     /* A slice would read and remove all events that a taken floor has left below it. */
-    if (node->floor.marks.is_littered && node->floor.marks.taken > 0)
+    if (node->floor.marks.is_littered && (node->floor.marks.taken > 0 || node->authors.cut != NULL))
         return floor_sweep(node);
+    if (spent_has_work(node))
+        return spent_work(node);
     result = retention->keep_bytes > 0 ? measure(node) : 0;
     if (result != 0)
         return result < 0 ? result : GOSSIP_OK;
@@ -525,7 +528,7 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     gossip_vclock_clear(&slice.allowed);
     if (result < 0)
         return result;
-    pruned->kept = (enum gossip_kept)result;
+    pruned->kept = spent_has_work(node) ? GOSSIP_KEPT_FOR_NOW : (enum gossip_kept)result;
     return GOSSIP_OK;
 }
 

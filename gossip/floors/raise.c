@@ -5,6 +5,8 @@
 
 #include "gossip/base/array.h"
 #include "gossip/floors/proving.h"
+#include "gossip/floors/spent.h"
+#include "gossip/history/issued.h"
 #include "gossip/values/siblings.h"
 
 enum {
@@ -83,13 +85,56 @@ static bool replaces(const struct replacer *replacer, struct gossip_dot dot, con
            !beside_names(&replacer->beside, hash);
 }
 
-static bool has_place(const struct raise *raise, const struct place *place)
+static struct raised_put *find_place(const struct raise *raise, const struct place *place)
 {
     for (size_t i = 0; i < raise->count; i++) {
         if (place_compare(&raise->puts[i].place, place) == 0)
-            return true;
+            return &raise->puts[i];
     }
-    return false;
+    return NULL;
+}
+
+static int remove_kept(struct raise *raise, const struct kept_event *kept)
+{
+    int error = append(raise, &(struct raised_put){.place = kept->place, .is_removed = true});
+
+    return error < 0 ? error : kept_remove(&raise->commit.changes, kept);
+}
+
+/* The list stands for its copies from now on. A kept one may be of another branch. */
+static int remove_listed(struct gossip_node *node, struct raise *raise, const uint8_t *author,
+                         const struct copy_list *list)
+{
+    struct kept_event kept = {0};
+    int result = GOSSIP_OK;
+
+    for (size_t i = 0; i < list->count && result >= 0; i++) {
+        struct raised_put *put;
+
+        place_make("", author, list->copies[i].seq, &kept.place);
+        put = find_place(raise, &kept.place);
+        if (put != NULL && !put->is_removed)
+            *put = raise->puts[--raise->count];
+        result = put != NULL ? 0 : kept_get(kept_of(node), &kept);
+        if (result > 0 && memcmp(issued_original(&kept.excerpt.frame, kept.excerpt.hash),
+                                 list->copies[i].original, LISTED_HASH_SIZE) == 0)
+            result = remove_kept(raise, &kept);
+    }
+    kept_event_clear(&kept);
+    return result;
+}
+
+static int keep_copy(struct gossip_node *node, struct raise *raise,
+                     const struct gossip_event_record *event, const struct frame *frame)
+{
+    struct copy_list list;
+    int error = GOSSIP_OK;
+
+    if (copy_list_read(frame, &list))
+        error = remove_listed(node, raise, node->authors.ids[event->author], &list);
+    else
+        spent_note_copy(node, issued_original(frame, event->hash));
+    return error < 0 ? error : keep(node, raise, "", event);
 }
 
 static int remove_replaced(struct gossip_node *node, struct raise *raise,
@@ -111,11 +156,8 @@ static int remove_replaced(struct gossip_node *node, struct raise *raise,
                                  kept.excerpt.seq};
 
         raise->read_size += LOOKUP_BYTES + kept.bytes.size;
-        if (!replaces(replacer, dot, kept.excerpt.hash) || has_place(raise, &kept.place))
-            continue;
-        result = append(raise, &(struct raised_put){.place = kept.place, .is_removed = true});
-        if (result >= 0)
-            result = kept_remove(&raise->commit.changes, &kept);
+        if (replaces(replacer, dot, kept.excerpt.hash) && find_place(raise, &kept.place) == NULL)
+            result = remove_kept(raise, &kept);
     }
     kept_event_clear(&kept);
     return result;
@@ -185,8 +227,8 @@ int raise_over(struct gossip_node *node, struct raise *raise,
         error = count_seal(node, raise, event);
     if (author_is_contested(node->authors.items[event->author], event->seq))
         return error; /* It is no value, and replaces none. */
-    if (error >= 0 && supersedes_find(frame, &bytes))
-        error = keep(node, raise, "", event);
+    if (error >= 0 && frame_is_copy_or_list(frame))
+        error = keep_copy(node, raise, event, frame);
     if (error < 0 || !frame_copy_key(frame, replacer.key))
         return error;
     replacer.author = event->author;
@@ -245,19 +287,24 @@ static int thin(struct gossip_node *node, struct raise *raise)
 }
 
 /* Returns 1 or 0. The owner of a value behind a fork's cut may still write it again. */
-static int is_needed(struct gossip_node *node, const struct kept_event *kept, bool drops_deleted)
+static int is_needed(struct gossip_node *node, const struct kept_event *kept, bool drops_deleted,
+                     struct spent_copies *copies)
 {
     const struct author *author = authors_get(&node->authors, kept->excerpt.author);
     const char *key = place_key(&kept->place);
 
-    if (author != NULL && author_is_contested(author, kept->excerpt.seq))
-        return !author_is_taken_back(author, kept->excerpt.seq);
+    if (author != NULL && author_is_contested(author, kept->excerpt.seq)) {
+        int is_spent = spent_is_kept_in_vain(node, author, &kept->excerpt, copies);
+
+        return is_spent < 0 ? is_spent : !is_spent;
+    }
     return !drops_deleted || key[0] == '\0' || author == NULL ? 1 : is_present(node, key, NULL);
 }
 
 int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place)
 {
     struct kept_event kept = {.place = *place};
+    struct spent_copies copies = {0};
     struct floor_commit commit;
     int more = 1;
     int error = GOSSIP_OK;
@@ -266,7 +313,7 @@ int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *
     for (size_t i = 0;
          i < DROPPED_AT_ONCE && error >= 0 && (more = kept_next(kept_of(node), NULL, &kept)) > 0;
          i++) {
-        error = is_needed(node, &kept, drops_deleted);
+        error = is_needed(node, &kept, drops_deleted, &copies);
         if (error == 0)
             error = kept_remove(&commit.changes, &kept);
     }
@@ -274,6 +321,7 @@ int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *
     if (error >= 0 && more >= 0 && commit.changes.growth < 0)
         error = floor_commit_prune(node, &commit);
     *place = kept.place;
+    issued_clear(&copies.issued);
     kept_event_clear(&kept);
     floor_commit_clear(&commit);
     return error < 0 ? error : more;

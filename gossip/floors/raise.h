@@ -37,9 +37,9 @@ bool raise_is_full(const struct raise *raise);
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);
 
-/* For a store without room: removes some kept values that an eviction has taken back; and if asked,
- * those of deleted keys, before the floor has reached their deletes. Goes on after *place. Returns
- * 1 if more are left to look at. */
+/* For a store without room: removes some contested values that nobody needs (spent.h); and if
+ * asked, those of deleted keys, before the floor has reached their deletes. Goes on after *place.
+ * Returns 1 if more are left to look at. */
 int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place);
 
 #endif

@@ -18,7 +18,10 @@ enum {
     BESIDE_FIELD = 5,
     AHEAD_FIELD = 6,
     TTL_FIELD = 7,
+    LIST_FIELD = 8,
 };
+
+static const uint8_t no_hash[GOSSIP_HASH_SIZE];
 
 /* The protobuf encodings of a field's value. */
 enum wire_type {
@@ -362,7 +365,7 @@ bool once_field_find(const struct frame *frame, const uint8_t **ret_once, size_t
     return true;
 }
 
-bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash)
+static bool find_superseded(const struct frame *frame, const uint8_t **ret_hash)
 {
     const uint8_t *message;
     const uint8_t *hash;
@@ -373,6 +376,42 @@ bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash)
         return false;
     *ret_hash = hash;
     return true;
+}
+
+bool frame_is_copy_or_list(const struct frame *frame)
+{
+    const uint8_t *hash;
+
+    return find_superseded(frame, &hash);
+}
+
+bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash)
+{
+    const uint8_t *hash;
+
+    if (!find_superseded(frame, &hash) || memcmp(hash, no_hash, sizeof(no_hash)) == 0)
+        return false;
+    *ret_hash = hash;
+    return true;
+}
+
+size_t list_fields_size(size_t list_size)
+{
+    return SUPERSEDES_FIELD_SIZE + bytes_field_size(list_size);
+}
+
+void list_fields_write(uint8_t *ret_bytes, const uint8_t *list, size_t list_size)
+{
+    supersedes_field_write(ret_bytes, no_hash);
+    write_bytes_field(ret_bytes + SUPERSEDES_FIELD_SIZE, LIST_FIELD, list, list_size);
+}
+
+bool list_field_find(const struct frame *frame, const uint8_t **ret_list, size_t *ret_size)
+{
+    const uint8_t *hash;
+
+    return find_superseded(frame, &hash) && memcmp(hash, no_hash, sizeof(no_hash)) == 0 &&
+           find_bytes(frame->fields, frame->fields_size, LIST_FIELD, ret_list, ret_size);
 }
 
 void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],

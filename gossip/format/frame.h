@@ -75,6 +75,15 @@ void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],
 /* Finds that hash, lent from the frame. Returns whether there is one. */
 bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash);
 
+/* The fields of a list of copies (copy_list.h). It supersedes the hash of zeros, so that versions
+ * before 0.4.0 keep it below their floor as a copy. */
+size_t list_fields_size(size_t list_size);
+void list_fields_write(uint8_t *ret_bytes, const uint8_t *list, size_t list_size);
+bool list_field_find(const struct frame *frame, const uint8_t **ret_list, size_t *ret_size);
+
+/* Whether the event stays below a floor under the empty key. */
+bool frame_is_copy_or_list(const struct frame *frame);
+
 /* The field for an event that must be written only once, even if the user repeats the request. It
  * holds the key by which the author recognises the request. Written after the payload. */
 size_t once_field_size(size_t once_size);

@@ -104,7 +104,7 @@ bool page_read_kept(const struct page_item *item, struct excerpt *ret_excerpt,
     if (!excerpt_read(item->bytes, item->size, ret_excerpt))
         return false;
     if (item->kind == PAGE_COPY
-            ? !supersedes_find(frame, &bytes)
+            ? !frame_is_copy_or_list(frame)
             : !frame_copy_key(frame, key) || !payload_find(frame, &bytes, &size))
         return false;
     place_make(key, ret_excerpt->author, ret_excerpt->seq, ret_place);

@@ -76,7 +76,8 @@ int branch_chain(struct gossip_node *node, uint32_t number, uint64_t seq, struct
         return GOSSIP_OK;
     }
     if (seq == author->stored.have) {
-        *ret_chain = author_stored_chain(author);
+        *ret_chain = author->base != NULL && author_is_closed(author) ? author->base->chain
+                                                                      : author_stored_chain(author);
         return GOSSIP_OK;
     }
     if (seq < author->stored.floor)

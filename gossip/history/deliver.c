@@ -168,7 +168,7 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
     node->delivery++;
     node->deliveries.recent[node->delivery % RECENT_DELIVERIES] = number;
     error = departure_note(node, author, frame);
-    return error < 0 ? error : issued_note(node, number, frame);
+    return error < 0 ? error : issued_note(node, (struct gossip_dot){number, chain->seq}, frame);
 }
 
 enum context_state {

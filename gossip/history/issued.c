@@ -1,9 +1,31 @@
 #include "gossip/history/issued.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-#include "gossip/format/frame.h"
 #include "gossip/base/array.h"
+#include "gossip/values/kept.h"
+
+uint64_t issued_weight(const struct frame *frame)
+{
+    return frame->fields_size + WEIGHT_OF_PROOF;
+}
+
+bool issued_is_wanted(const struct frame *frame)
+{
+    const uint8_t *bytes;
+    size_t size;
+
+    return (frame->kind == GOSSIP_EVENT_APPLICATION ||
+            (frame->kind == GOSSIP_EVENT_CONTEXT && supersedes_find(frame, &bytes))) &&
+           (payload_find(frame, &bytes, &size) || !frame_has_key(frame, ""));
+}
+
+const uint8_t *issued_original(const struct frame *frame, const uint8_t *hash)
+{
+    supersedes_find(frame, &hash);
+    return hash;
+}
 
 void issued_look_again(struct gossip_node *node)
 {
@@ -17,50 +39,207 @@ void issued_look_again(struct gossip_node *node)
 
 static int compare_hashes(const void *a, const void *b)
 {
-    return memcmp(a, b, GOSSIP_HASH_SIZE);
+    return memcmp(a, b, LISTED_HASH_SIZE);
 }
 
-static size_t issued_place(const struct reissue *reissue, const uint8_t *hash)
+static size_t place_of(const struct issued *issued, const uint8_t *hash)
 {
-    return array_place(reissue->issued, reissue->issued_count, GOSSIP_HASH_SIZE, hash,
-                       compare_hashes);
+    return array_place(issued->hashes, issued->count, LISTED_HASH_SIZE, hash, compare_hashes);
 }
 
-bool issued_has(const struct reissue *reissue, const uint8_t *hash)
+bool issued_has(const struct issued *issued, const uint8_t *hash)
 {
-    size_t place = issued_place(reissue, hash);
+    size_t place = place_of(issued, hash);
 
-    return place < reissue->issued_count && compare_hashes(reissue->issued[place], hash) == 0;
+    return place < issued->count && compare_hashes(issued->hashes[place], hash) == 0;
 }
 
-int issued_add(struct reissue *reissue, const uint8_t *hash)
+void issued_clear(struct issued *issued)
 {
-    size_t place = issued_place(reissue, hash);
-    void *issued;
+    free(issued->hashes);
+    *issued = (struct issued){0};
+}
 
-    if (issued_has(reissue, hash))
+static int add(struct issued *issued, const uint8_t *hash)
+{
+    size_t place = issued->is_unsorted ? issued->count : place_of(issued, hash);
+    void *hashes;
+
+    if (place < issued->count && compare_hashes(issued->hashes[place], hash) == 0)
         return GOSSIP_OK;
-    issued = array_reserve(reissue->issued, &reissue->issued_capacity, reissue->issued_count + 1,
-                           GOSSIP_HASH_SIZE);
-    if (issued == NULL)
+    hashes = array_reserve(issued->hashes, &issued->capacity, issued->count + 1, LISTED_HASH_SIZE);
+    if (hashes == NULL)
         return GOSSIP_ERR_NOMEM;
-    reissue->issued = issued;
-    memmove(reissue->issued + place + 1, reissue->issued + place,
-            (reissue->issued_count - place) * GOSSIP_HASH_SIZE);
-    memcpy(reissue->issued[place], hash, GOSSIP_HASH_SIZE);
-    reissue->issued_count++;
+    issued->hashes = hashes;
+    memmove(issued->hashes + place + 1, issued->hashes + place,
+            (issued->count++ - place) * LISTED_HASH_SIZE);
+    memcpy(issued->hashes[place], hash, LISTED_HASH_SIZE);
     return GOSSIP_OK;
 }
 
-int issued_note(struct gossip_node *node, uint32_t number, const struct frame *frame)
+static void sort(struct issued *issued)
 {
-    const uint8_t *hash;
+    if (issued->count > 1)
+        qsort(issued->hashes, issued->count, LISTED_HASH_SIZE, compare_hashes);
+    issued->is_unsorted = false;
+}
 
-    /* Before the first search there is no list yet. The search will find this event. */
-    if (!node->reissue.has_issued ||
-        memcmp(node->authors.items[number]->stored.key, node->identity->key, GOSSIP_KEY_SIZE) !=
-            0 ||
-        !supersedes_find(frame, &hash))
+int issued_note_branch(struct reissue *reissue, const struct known_branch *branch)
+{
+    struct known_branch *known;
+
+    for (size_t i = 0; i < reissue->branch_count; i++) {
+        known = &reissue->branches[i];
+        if (!known_branch_is_same(known, branch))
+            continue;
+        if (known->last < branch->last || (known->last == branch->last && branch->is_listed))
+            *known = *branch;
         return GOSSIP_OK;
-    return issued_add(&node->reissue, hash);
+    }
+    known = array_reserve(reissue->branches, &reissue->branch_capacity, reissue->branch_count + 1,
+                          sizeof(*known));
+    if (known == NULL)
+        return GOSSIP_ERR_NOMEM;
+    reissue->branches = known;
+    known[reissue->branch_count++] = *branch;
+    return GOSSIP_OK;
+}
+
+/* The events of a branch may be gone, and the owner still needs it to judge those of another. */
+static int note_listed_branch(struct gossip_node *node, const struct listed_branch *listed)
+{
+    struct known_branch branch = {.author = authors_find(&node->authors, listed->author),
+                                  .first_hlc = listed->first_hlc,
+                                  .last = listed->last,
+                                  .is_listed = true};
+
+    memcpy(branch.first_hash, listed->first_hash, GOSSIP_HASH_SIZE);
+    return branch.author == NO_AUTHOR ? GOSSIP_OK : issued_note_branch(&node->reissue, &branch);
+}
+
+static void note_unlisted(struct unlisted *unlisted, struct gossip_dot dot,
+                          const struct frame *frame, const uint8_t *original)
+{
+    if (unlisted->author != dot.author)
+        *unlisted = (struct unlisted){.author = dot.author};
+    /* Only a version before 0.4.0 writes more copies without a list. */
+    if (unlisted->count == LISTED_COPIES_MAX)
+        return;
+    unlisted->copies[unlisted->count].seq = dot.seq;
+    memcpy(unlisted->copies[unlisted->count++].original, original, LISTED_HASH_SIZE);
+    unlisted->weight += issued_weight(frame);
+}
+
+/* Notes the originals that an event names, as far as their copies count. */
+static int note(struct gossip_node *node, struct issued *issued, struct gossip_dot dot,
+                const struct frame *frame)
+{
+    const struct author *author = node->authors.items[dot.author];
+    bool is_own = issued == &node->reissue.issued;
+    const uint8_t *original;
+    struct copy_list list;
+    int error = GOSSIP_OK;
+
+    if (supersedes_find(frame, &original) && !author_is_contested(author, dot.seq)) {
+        if (is_own && dot.author == node->self)
+            note_unlisted(&node->reissue.unlisted, dot, frame, original);
+        return add(issued, original);
+    }
+    if (!copy_list_read(frame, &list))
+        return GOSSIP_OK;
+    if (is_own && dot.author == node->self)
+        node->reissue.unlisted = (struct unlisted){0};
+    for (size_t i = 0; i < list.count && error >= 0; i++) {
+        if (!author_is_contested(author, list.copies[i].seq))
+            error = add(issued, list.copies[i].original);
+    }
+    for (size_t i = 0; i < list.branch_count && error >= 0 && is_own; i++)
+        error = note_listed_branch(node, &list.branches[i]);
+    return error;
+}
+
+int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE],
+                     struct issued *issued)
+{
+    struct kept_event kept = {0};
+    int result = GOSSIP_OK;
+
+    issued->count = 0;
+    issued->is_unsorted = true;
+    while (node->floor.exists && result >= 0 &&
+           (result = kept_next(kept_of(node), "", &kept)) > 0) {
+        struct gossip_dot dot = {authors_find(&node->authors, kept.excerpt.author),
+                                 kept.excerpt.seq};
+
+        if (dot.author == NO_AUTHOR || !frame_is_copy_or_list(&kept.excerpt.frame))
+            result = GOSSIP_ERR_DAMAGED;
+        else if (memcmp(node->authors.items[dot.author]->stored.key, key, GOSSIP_KEY_SIZE) == 0)
+            result = note(node, issued, dot, &kept.excerpt.frame);
+    }
+    kept_event_clear(&kept);
+    sort(issued);
+    return result;
+}
+
+static int note_stored(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    struct gossip_node *node = context;
+    struct frame frame;
+
+    if (!frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    return note(node, &node->reissue.issued, (struct gossip_dot){event->author, event->seq},
+                &frame);
+}
+
+int issued_find_own(struct gossip_node *node)
+{
+    struct reissue *reissue = &node->reissue;
+    int error;
+
+    reissue->unlisted = (struct unlisted){0};
+    error = issued_find_kept(node, node->identity->key, &reissue->issued);
+    reissue->issued.is_unsorted = true;
+    for (uint32_t i = 0; i < node->authors.count && error >= 0; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
+            error = events_read(&node->contexts, i, 1,
+                                author->diverged != 0 ? author->diverged - 1 : author_have(author),
+                                note_stored, node);
+    }
+    sort(&reissue->issued);
+    reissue->has_issued = error >= 0;
+    return error;
+}
+
+int issued_note(struct gossip_node *node, struct gossip_dot dot, const struct frame *frame)
+{
+    /* Before the first search there is no list yet. The search will find this event. */
+    if (!node->reissue.has_issued || memcmp(node->authors.items[dot.author]->stored.key,
+                                            node->identity->key, GOSSIP_KEY_SIZE) != 0)
+        return GOSSIP_OK;
+    return note(node, &node->reissue.issued, dot, frame);
+}
+
+void issued_write_list(const struct gossip_node *node, struct writer *writer)
+{
+    const struct reissue *reissue = &node->reissue;
+    struct copy_list list = {.count = reissue->unlisted.count};
+
+    memcpy(list.copies, reissue->unlisted.copies, sizeof(list.copies));
+    for (size_t i = 0; i < reissue->branch_count && list.branch_count < LISTED_BRANCHES_MAX; i++) {
+        const struct known_branch *known = &reissue->branches[i];
+        struct listed_branch *listed = &list.branches[list.branch_count];
+
+        if (known->is_listed)
+            continue;
+        memcpy(listed->author, node->authors.ids[known->author], GOSSIP_ID_SIZE);
+        memcpy(listed->first_hash, known->first_hash, GOSSIP_HASH_SIZE);
+        listed->first_hlc = known->first_hlc;
+        listed->last = known->last;
+        list.branch_count++;
+    }
+    copy_list_write(&list, writer);
 }

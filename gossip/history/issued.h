@@ -1,18 +1,42 @@
 /*
- * Which events behind a cut this node has written again.
+ * Which events behind a cut were written again.
  */
 #ifndef GOSSIP_ISSUED_H
 #define GOSSIP_ISSUED_H
 
 #include "gossip/state/state.h"
 
-/* Call this for each delivered event. If it is an own event that replaces an earlier one, notes the
- * hash of the earlier one. NOMEM. */
-int issued_note(struct gossip_node *node, uint32_t author, const struct frame *frame);
+/* Copies or originals of less weight are left as they are: they take less room than an author. */
+enum { ISSUED_WEIGHT_LEAST = 4096 };
 
-/* Notes the hash of an event that was written again. NOMEM. */
-int issued_add(struct reissue *reissue, const uint8_t *hash);
-bool issued_has(const struct reissue *reissue, const uint8_t *hash);
+/* About the room that an event takes below the floor. */
+uint64_t issued_weight(const struct frame *frame);
+
+/* Whether the owner of a fork writes this contested event again. */
+bool issued_is_wanted(const struct frame *frame);
+
+/* The hash that copies of the event with this hash name. It is lent from hash or from frame. */
+const uint8_t *issued_original(const struct frame *frame, const uint8_t *hash);
+
+/* Fills issued from the copies and lists of a key that count and are below the floor. DAMAGED, IO,
+ * NOMEM. */
+int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE],
+                     struct issued *issued);
+
+bool issued_has(const struct issued *issued, const uint8_t *hash);
+void issued_clear(struct issued *issued);
+
+/* Finds all that this node has written again, for node->reissue. DAMAGED, IO, NOMEM. */
+int issued_find_own(struct gossip_node *node);
+
+/* Call this for each delivered event. It notes own copies and lists. NOMEM. */
+int issued_note(struct gossip_node *node, struct gossip_dot dot, const struct frame *frame);
+
+/* Notes how far a branch of an own author reaches. NOMEM. */
+int issued_note_branch(struct reissue *reissue, const struct known_branch *branch);
+
+/* Appends a list of the own copies and branches that no list names yet. */
+void issued_write_list(const struct gossip_node *node, struct writer *writer);
 
 /* Call this when an own author was cut: the node looks for events behind the cut, to write them
  * again. */

@@ -71,8 +71,8 @@ static void skip_pruned(struct newest *newest)
     for (uint32_t i = 0; i < newest->count; i++) {
         struct tail *tail = &newest->tails[i];
 
-        if (is_left(tail) && tail->first <= authors->items[i]->stored.floor)
-            tail->first = authors->items[i]->stored.floor + 1;
+        if (is_left(tail) && tail->first <= author_last_gone(authors->items[i]))
+            tail->first = author_last_gone(authors->items[i]) + 1;
     }
 }
 

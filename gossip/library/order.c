@@ -43,9 +43,9 @@ static bool skip_pruned(struct gossip_log *log)
     for (size_t i = 0; i < log->count; i++) {
         struct head *head = &log->heads[i];
 
-        if (head->next > head->last || head->next > authors->items[i]->stored.floor)
+        if (head->next > head->last || head->next > author_last_gone(authors->items[i]))
             continue;
-        head->next = authors->items[i]->stored.floor + 1;
+        head->next = author_last_gone(authors->items[i]) + 1;
         head->state = HEAD_UNREAD;
         has_skipped = true;
     }

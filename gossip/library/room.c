@@ -3,6 +3,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/raise.h"
+#include "gossip/floors/spent.h"
 #include "gossip/library/reading.h"
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"
@@ -46,11 +47,22 @@ static uint64_t prunes_at(const struct gossip *gossip, const struct gossip_usage
                                    less(gossip->room.weighing.last.growth, step_of(gossip)));
 }
 
+/* Borrowed room moves no level at which the node prunes or refuses writes. */
+static int measure(struct gossip *gossip, struct gossip_usage *ret_usage)
+{
+    int error = table_of(gossip)->ops->measure(table_of(gossip), ret_usage);
+
+    if (error >= 0 && gossip->room.borrowed == 0)
+        gossip->room.usable = ret_usage->usable;
+    ret_usage->usable = gossip->room.usable;
+    return error;
+}
+
 static void measure_others(struct gossip *gossip)
 {
     struct gossip_saver *saver = gossip->options.saver;
     struct room *room = &gossip->room;
-    uint64_t limit = gossip->options.store_max;
+    uint64_t limit = gossip->options.store_max + room->borrowed;
     uint64_t bytes;
 
     if (saver != NULL && saver->ops->size >= sizeof(*saver->ops) && saver->ops->measure != NULL &&
@@ -66,7 +78,8 @@ int room_start(struct gossip *gossip)
 {
     uint64_t limit = gossip->options.store_max;
 
-    if (limit != 0 && (limit < GOSSIP_STORE_MAX_LEAST || !floor_has_reserve(gossip->node)))
+    if (limit != 0 && (limit < GOSSIP_STORE_MAX_LEAST || !floor_has_reserve(gossip->node) ||
+                       gossip->options.store_spare > UINT64_MAX - limit))
         return GOSSIP_ERR_INVALID;
     gossip->room.is_held =
         floor_has_reserve(gossip->node) && (gossip->options.transport != NULL || limit != 0);
@@ -132,9 +145,7 @@ void room_note_full(struct gossip *gossip, bool is_floor)
 
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
-    room->is_limited = room->is_held &&
-                       table_of(gossip)->ops->measure(table_of(gossip), &usage) >= 0 &&
-                       usage.was_limited;
+    room->is_limited = room->is_held && measure(gossip, &usage) >= 0 && usage.was_limited;
     /* Only another try shows whether a disk has room again. */
     if (is_floor && ++room->floor_falls >= ROOM_FLOOR_FALLS)
         room->floor_ms = now_ms + (room->is_limited ? 2 * MINUTE_MS : MINUTE_MS / 4);
@@ -215,7 +226,7 @@ int room_has_export(struct gossip *gossip)
     if (gossip->options.store_max == 0)
         return 1;
     measure_others(gossip);
-    error = table_of(gossip)->ops->measure(table_of(gossip), &usage);
+    error = measure(gossip, &usage);
     if (error < 0)
         return error;
     return gossip->room.others + usage.used <= gossip->options.store_max / 2 &&
@@ -310,25 +321,25 @@ static void lose_patience(struct gossip *gossip, const struct gossip_usage *usag
         want_more(gossip, usage->usable / 4);
 }
 
-/* Goes through the kept values once after each cut or floor, if an eviction may have taken some of
- * them back. Returns 1 if it has done a part of that. */
+/* Goes through the kept values once after each cut, floor or end of a member, if some of them may
+ * be abandoned. Returns 1 if it has done a part of that. */
 static int purge(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
     struct room *room = &gossip->room;
     const struct author *author = node->authors.cut;
+    uint64_t revision = values_revision(gossip) + spent_revision(node);
     int more;
 
     while (author != NULL &&
-           !author_is_taken_back(author, author->stored.floor + (node->floor.marks.taken > 0)))
+           !spent_is_abandoned(node, author, author->stored.floor + (node->floor.marks.taken > 0)))
         author = author->next_cut;
     if (author == NULL || !node->floor.exists || floor_is_taking(&node->floor) ||
-        floor_is_patched(&node->floor) ||
-        (!room->is_purging && room->purged_at == values_revision(gossip)))
+        floor_is_patched(&node->floor) || (!room->is_purging && room->purged_at == revision))
         return 0;
     if (!room->is_purging) {
         room->purged.size = 0;
-        room->purged_at = values_revision(gossip);
+        room->purged_at = revision;
     }
     more = raise_drop_kept(node, false, &room->purged);
     room->is_purging = more > 0;
@@ -413,6 +424,12 @@ static void watch_pause(struct gossip *gossip, const struct gossip_usage *usage)
         room->floor_ms = 0;
 }
 
+/* A branch whose copies are pruned goes at once. Otherwise the status would warn of it. */
+static bool has_slice(const struct gossip *gossip, bool is_over)
+{
+    return gossip->room.kept == GOSSIP_KEPT_FOR_NOW && (is_over || spent_has_work(gossip->node));
+}
+
 static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
 {
     struct room *room = &gossip->room;
@@ -427,18 +444,17 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
     }
     room->is_near = usage->used > most / 5 * (room->is_near ? 3 : 4);
     room->kept = GOSSIP_KEPT_FOR_NOW;
-    for (unsigned i = 0;
-         i < SLICES_MAX && error >= 0 && usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
+    for (unsigned i = 0; i < SLICES_MAX && error >= 0 && has_slice(gossip, usage->used > most);
          i++) {
         error = retention_must_wait(gossip, false) ? 0 : purge(gossip);
         if (error == 0)
             error = force_slice(gossip);
         if (error >= 0)
-            error = table_of(gossip)->ops->measure(table_of(gossip), usage);
+            error = measure(gossip, usage);
     }
     room->is_impatient =
         room->is_impatient && usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
-    room->is_due = usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
+    room->is_due = has_slice(gossip, usage->used > most);
     /* The next exchange would tell too late what the members have by now. */
     if (usage->used > most && room->kept == GOSSIP_KEPT_ONLY_COPY &&
         (gossip->node->receipts.due_ms == 0 || room->pruned > pruned))
@@ -463,6 +479,39 @@ static int weigh(struct gossip *gossip, const struct gossip_usage *usage)
                        room->weighing.last.bytes < less(usage->usable, 2 * step_of(gossip));
     room->is_due = room->is_due || more > 0 || (room->may_borrow && !could_borrow);
     return more;
+}
+
+/* A full node is made again at each batch that it cannot save, before it has found its fork. */
+static bool may_have_diverged(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+    bool may = node->reissue.has_diverged;
+
+    for (size_t i = 0; i < node->peers.current_count && gossip->room.is_full && !may; i++)
+        may = holdings_differ_in_own(node, node->peers.items[node->peers.current[i]]);
+    return may;
+}
+
+/* The events of a fork stay until their copies have arrived. An owner that gives up its branch for
+ * a floor must even write all copies first. If the limit refuses that, the spare room helps out. */
+static void borrow_for_fork(struct gossip *gossip)
+{
+    struct room *room = &gossip->room;
+    uint64_t now_ms = gossip->node->now_ms;
+    bool has_fork = room->diverged_ms > now_ms || room->weighing.last.forks > step_of(gossip);
+    bool is_short = room->borrowed > 0
+                        ? room->is_full
+                        : room->is_limited && (gossip->read_only || lacks_floor(gossip));
+    uint64_t before = room->borrowed;
+
+    if (has_fork && is_short)
+        room->borrowed_ms = now_ms + 10 * MINUTE_MS;
+    room->borrowed = room->borrowed_ms > now_ms ? gossip->options.store_spare : 0;
+    if (room->borrowed == before)
+        return;
+    measure_others(gossip);
+    room->floor_ms = 0;
+    room_note_freed(gossip);
 }
 
 /* ---- Shrinking. ---- */
@@ -502,6 +551,8 @@ int room_work(struct gossip *gossip)
     struct gossip_usage usage;
     int error;
 
+    if (gossip->options.store_spare > 0 && may_have_diverged(gossip))
+        room->diverged_ms = now_ms + 10 * MINUTE_MS;
     if (!room->is_held || gossip->is_uncounted ||
         !(room->is_due || is_time ||
           (is_limited && (room->is_full || room->commits != gossip->saved.commits))))
@@ -514,7 +565,7 @@ int room_work(struct gossip *gossip)
         room->wanted = 0;
     room->is_due = false;
     room->commits = gossip->saved.commits;
-    error = table_of(gossip)->ops->measure(table_of(gossip), &usage);
+    error = measure(gossip, &usage);
     if (error < 0)
         return error;
     if (is_limited) {
@@ -522,6 +573,7 @@ int room_work(struct gossip *gossip)
         error = keep_limit(gossip, &usage);
         if (error >= 0)
             error = weigh(gossip, &usage);
+        borrow_for_fork(gossip);
     } else {
         bool was_full = room->is_full;
 
@@ -543,7 +595,7 @@ int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
     if (error >= 0 && (ret_room->size < ROOM_LEAST || !floor_has_reserve(gossip->node)))
         error = GOSSIP_ERR_INVALID;
     if (error >= 0)
-        error = table_of(gossip)->ops->measure(table_of(gossip), &usage);
+        error = measure(gossip, &usage);
     if (error < 0)
         return error;
     if (gossip->options.store_max == 0)
@@ -560,6 +612,7 @@ int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
                       .is_full = room_is_refused(gossip),
                       .kept = room->kept,
                       .values = room->weighing.last.bytes,
+                      .borrowed = room->borrowed,
                       .forks = room->weighing.last.forks,
                       .values_most = gossip->options.store_max == 0 ? 0 : usage.usable / 2},
                   sizeof(*ret_room));

@@ -51,12 +51,17 @@ struct room {
     bool is_blocked; /* Pruning has had no room for the values that it keeps. */
     bool may_borrow; /* They were weighed since, and it will free more than they take. */
 
+    uint64_t diverged_ms; /* Until then, a floor may make the node give up a branch of its own. */
+    uint64_t borrowed;    /* Of gossip_options.store_spare, */
+    uint64_t borrowed_ms; /* until then. */
+    uint64_t usable;      /* gossip_usage.usable without that. */
+
     bool is_dropping; /* See raise_drop_kept(). */
     struct place dropped;
     uint64_t dropped_at; /* The last delivery when that last began. */
-    bool is_purging;     /* The same for values that are taken back, */
+    bool is_purging;     /* The same for values that are abandoned, */
     struct place purged;
-    uint64_t purged_at; /* and values_revision() when that last began. */
+    uint64_t purged_at; /* and the revision when that last began. */
 };
 
 /* Call this before the node's start is saved. INVALID if the store cannot keep store_max. */

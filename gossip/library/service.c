@@ -518,9 +518,7 @@ static void keep_run(struct gossip_node *node, const struct gossip_node *stale)
         struct author *author = node->authors.items[i];
 
         author->in_run = stale->authors.items[i]->in_run;
-        if (author->in_run.first_written > author->stored.have)
-            author->in_run.first_written = 0;
-        author->in_run.confirmed = least(author->in_run.confirmed, author->stored.have);
+        author_forget_unstored(author);
     }
 }
 

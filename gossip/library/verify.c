@@ -238,7 +238,8 @@ static bool check_litter(struct verification *verification, const struct author 
                          const struct gossip_event_record *event)
 {
     const struct floor_marks *marks = &verification->gossip->node->floor.marks;
-    bool is_litter = author->base != NULL && event->seq <= author->stored.floor;
+    bool is_litter =
+        verification->gossip->node->floor.exists && event->seq <= author_last_gone(author);
 
     if (is_litter && (!marks->is_littered || event->delivery > marks->last_gone))
         tell_floor_fault(verification, author, event->seq, "is stored, but lies below the floor");
@@ -318,15 +319,16 @@ static void check_author(struct verification *verification, uint32_t number)
     const struct gossip_node *node = verification->gossip->node;
     const struct author *author = node->authors.items[number];
     const struct retraced *retraced = &verification->authors[number];
+    bool has_same_end = author->stored.mentions == retraced->chain.mentions &&
+                        memcmp(author->stored.mentions_hash, retraced->chain.mentions_hash,
+                               GOSSIP_HASH_SIZE) == 0 &&
+                        author->stored.unsealed_size == retraced->chain.unsealed_size;
 
     if (author->stored.have != retraced->chain.seq)
         fault(verification, "%s: its clock says %llu, its events %llu", name_of(node, author),
               (unsigned long long)author->stored.have, (unsigned long long)retraced->chain.seq);
     else if (memcmp(author->stored.head_hash, retraced->chain.hash, GOSSIP_HASH_SIZE) != 0 ||
-             author->stored.mentions != retraced->chain.mentions ||
-             memcmp(author->stored.mentions_hash, retraced->chain.mentions_hash,
-                    GOSSIP_HASH_SIZE) != 0 ||
-             author->stored.unsealed_size != retraced->chain.unsealed_size)
+             !(has_same_end || author_is_closed(author)))
         fault(verification, "%s: its row is not what its events come to", name_of(node, author));
     if (number == node->self && author->stored.have > 0 && !retraced->sealed)
         fault(verification, "%s:%llu: our own newest event bears no seal", name_of(node, author),

@@ -4,6 +4,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/floors/prune.h"
+#include "gossip/floors/spent.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
@@ -46,14 +47,13 @@ static int weigh_value(struct gossip_node *node, struct weighing *weighing)
     return result < 0 ? result : 1;
 }
 
-/* Counts the authors that forks have cut; without of_forks, those that evictions have cut. */
-static size_t count_cuts(const struct gossip_node *node, bool of_forks)
+static bool has_fork(const struct gossip_node *node)
 {
-    size_t count = 0;
+    const struct author *author = node->authors.cut;
 
-    for (const struct author *author = node->authors.cut; author != NULL; author = author->next_cut)
-        count += (author->proof != NULL) == of_forks;
-    return count;
+    while (author != NULL && author->proof == NULL)
+        author = author->next_cut;
+    return author != NULL;
 }
 
 static bool is_of_fork(const struct gossip_node *node, const struct kept_event *kept)
@@ -61,7 +61,7 @@ static bool is_of_fork(const struct gossip_node *node, const struct kept_event *
     const struct author *author = authors_get(&node->authors, kept->excerpt.author);
 
     if (author != NULL && author_is_contested(author, kept->excerpt.seq))
-        return !author_is_taken_back(author, kept->excerpt.seq);
+        return !spent_is_abandoned(node, author, kept->excerpt.seq);
     return place_key(&kept->place)[0] == '\0';
 }
 
@@ -97,7 +97,8 @@ static int weigh_contested(struct gossip_node *node, struct weighing *weighing)
         int error;
 
         dot->seq = most(most(dot->seq, author->stored.floor) + 1, author->stored.cut);
-        if (author->proof == NULL || dot->seq > author->stored.have)
+        if (author->proof == NULL || dot->seq > author->stored.have ||
+            spent_is_abandoned(node, author, dot->seq))
             continue;
         weighing->so_far.reads++;
         error = events_read(&node->contexts, dot->author, dot->seq, dot->seq, add_contested,
@@ -110,7 +111,7 @@ static int weigh_contested(struct gossip_node *node, struct weighing *weighing)
 static uint64_t version_of(const struct gossip_node *node)
 {
     return node->delivery + marks_version(&node->floor.marks) + node->floor.marks.taken +
-           node->stats.contested + count_cuts(node, false);
+           node->stats.contested + spent_revision(node);
 }
 
 int weighing_work(struct gossip_node *node, struct weighing *weighing)
@@ -128,7 +129,7 @@ int weighing_work(struct gossip_node *node, struct weighing *weighing)
     weighing->due_ms = 0;
     if (weighing->so_far.reads == 0) {
         weighing->version = version_of(node);
-        weighing->has_fork = count_cuts(node, true) > 0;
+        weighing->has_fork = has_fork(node);
     }
     result = key_index_prepare(node);
     for (size_t i = 0; i < READS_AT_ONCE && result >= 0 && weighing->stage != WEIGH_DONE; i++) {

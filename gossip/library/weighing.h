@@ -5,10 +5,7 @@
 #ifndef GOSSIP_WEIGHING_H
 #define GOSSIP_WEIGHING_H
 
-#include "gossip/state/state.h"
-
-/* The bytes that an excerpt and its place add to an event, about. */
-enum { WEIGHT_OF_PROOF = 250 };
+#include "gossip/values/kept.h"
 
 struct weight {
     uint64_t reads; /* Of keys and events. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/history/issued.h"
 #include "gossip/state/museum.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
@@ -110,12 +111,10 @@ static int add_ancestor(struct lineage *lineage, const uint8_t *hash, const stru
     struct ancestor *ancestors = array_reserve(lineage->ancestors, &lineage->capacity,
                                                lineage->count + 1, sizeof(*ancestors));
     struct ancestor ancestor = {.place = lineage->count};
-    const uint8_t *original;
 
     if (ancestors == NULL)
         return GOSSIP_ERR_NOMEM;
-    memcpy(ancestor.original, supersedes_find(frame, &original) ? original : hash,
-           BESIDE_HASH_SIZE);
+    memcpy(ancestor.original, issued_original(frame, hash), BESIDE_HASH_SIZE);
     memcpy(ancestor.hash, hash, BESIDE_HASH_SIZE);
     ancestors[lineage->count++] = ancestor;
     lineage->ancestors = ancestors;
@@ -133,31 +132,6 @@ bool lineage_is_forgotten(const struct lineage *lineage)
     return lineage->origin == BRANCH_FORGOTTEN;
 }
 
-static bool is_same_branch(const struct known_branch *a, const struct known_branch *b)
-{
-    return a->author == b->author && memcmp(a->first_hash, b->first_hash, GOSSIP_HASH_SIZE) == 0;
-}
-
-static int note_branch(struct reissue *reissue, const struct known_branch *branch)
-{
-    struct known_branch *known;
-
-    for (size_t i = 0; i < reissue->branch_count; i++) {
-        known = &reissue->branches[i];
-        if (is_same_branch(known, branch)) {
-            known->last = known->last > branch->last ? known->last : branch->last;
-            return GOSSIP_OK;
-        }
-    }
-    known = array_reserve(reissue->branches, &reissue->branch_capacity, reissue->branch_count + 1,
-                          sizeof(*known));
-    if (known == NULL)
-        return GOSSIP_ERR_NOMEM;
-    reissue->branches = known;
-    known[reissue->branch_count++] = *branch;
-    return GOSSIP_OK;
-}
-
 int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
                     const uint8_t hash[GOSSIP_HASH_SIZE], const struct frame *frame)
 {
@@ -173,7 +147,7 @@ int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t 
     }
     lineage->branch.last = seq;
     if (!lineage->is_pruned)
-        error = note_branch(&node->reissue, &lineage->branch);
+        error = issued_note_branch(&node->reissue, &lineage->branch);
     while (error >= 0 && !lineage->is_pruned && frame_next(&entries, &entry)) {
         if (entry.id != NULL)
             error = add_mention(lineage, entry.id, entry.seq);
@@ -293,7 +267,8 @@ static bool has_replaced(const struct gossip_node *node, const void *context,
     for (size_t i = 0; i < node->reissue.branch_count; i++) {
         const struct known_branch *other = &node->reissue.branches[i];
 
-        if (other->author != lineage->branch.author || is_same_branch(other, &lineage->branch))
+        if (other->author != lineage->branch.author ||
+            known_branch_is_same(other, &lineage->branch))
             continue;
         if (other->last >= seq && other->first_hlc < write->hlc)
             return false;

@@ -7,7 +7,6 @@
 #include "gossip/history/coverage.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
-#include "gossip/members/members.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/values/kept.h"
 
@@ -22,61 +21,6 @@ bool is_forked_own(const struct gossip_node *node, const struct author *author)
     return author->proof != NULL &&
            memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
 }
-
-/* ---- What was written again already. ---- */
-
-static int find_issued(void *context, const struct gossip_record *record)
-{
-    struct gossip_node *node = context;
-    struct frame frame;
-    const uint8_t *hash;
-
-    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
-        return GOSSIP_ERR_DAMAGED;
-    return supersedes_find(&frame, &hash) ? issued_add(&node->reissue, hash) : GOSSIP_OK;
-}
-
-static int find_kept_issued(struct gossip_node *node)
-{
-    struct kept_event copy = {0};
-    int result = GOSSIP_OK;
-
-    while (node->floor.exists && result >= 0 &&
-           (result = kept_next(kept_of(node), "", &copy)) > 0) {
-        uint32_t number = authors_find(&node->authors, copy.excerpt.author);
-        const uint8_t *hash;
-
-        if (number == NO_AUTHOR || !supersedes_find(&copy.excerpt.frame, &hash))
-            result = GOSSIP_ERR_DAMAGED;
-        else if (members_is_self(node, node->authors.items[number]->stored.key) &&
-                 !author_is_contested(node->authors.items[number], copy.excerpt.seq))
-            result = issued_add(&node->reissue, hash);
-    }
-    kept_event_clear(&copy);
-    return result;
-}
-
-int originals_find_issued(struct gossip_node *node)
-{
-    node->reissue.issued_count = 0;
-    for (uint32_t i = 0; i < node->authors.count; i++) {
-        const struct author *author = node->authors.items[i];
-        int error;
-
-        if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0 ||
-            author_have(author) == 0)
-            continue;
-        error = events_read(&node->contexts, i, 1,
-                            author->diverged != 0 ? author->diverged - 1 : author_have(author),
-                            find_issued, node);
-        if (error < 0)
-            return error;
-    }
-    node->reissue.has_issued = true;
-    return find_kept_issued(node);
-}
-
-/* ---- What is to be written again. ---- */
 
 static bool comes_before(const struct original *a, uint64_t hlc, const uint8_t *hash)
 {
@@ -115,20 +59,16 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     struct original original = {.hlc = frame->hlc};
     bool is_keyed = !frame_has_key(frame, "");
     const uint8_t *payload = NULL;
-    const uint8_t *first;
     size_t place = 0;
     int error = lineage_advance(node, lineage, seq, hash, frame);
 
-    original.has_lost_key = frame->kind == GOSSIP_EVENT_CONTEXT && supersedes_find(frame, &first);
-    if (error < 0 || (frame->kind != GOSSIP_EVENT_APPLICATION && !original.has_lost_key) ||
-        (!payload_find(frame, &payload, &original.size) && !is_keyed))
+    if (error < 0 || !issued_is_wanted(frame) || !coverage_by(&node->identity->certificate, frame))
         return error;
-    if (!coverage_by(&node->identity->certificate, frame))
-        return GOSSIP_OK;
+    original.has_lost_key = frame->kind == GOSSIP_EVENT_CONTEXT;
+    payload_find(frame, &payload, &original.size);
     original.bytes = original.size + (is_keyed ? keyed_original_size(lineage) : 0);
-    if (supersedes_find(frame, &first))
-        hash = first; /* This event was a copy itself: keep the hash of the original. */
-    if (issued_has(reissue, hash))
+    hash = issued_original(frame, hash);
+    if (issued_has(&reissue->issued, hash))
         return GOSSIP_OK;
     while (place < reissue->waiting_count &&
            comes_before(&reissue->waiting[place], frame->hlc, hash))

@@ -1,5 +1,5 @@
 /*
- * The own events that wait to be written again, and those that were written again already.
+ * The own events that wait to be written again.
  *
  * Errors: DAMAGED, IO, NOMEM.
  */
@@ -10,9 +10,6 @@
 
 /* Whether an author is ours and has forked. An eviction does not count: it was made on purpose. */
 bool is_forked_own(const struct gossip_node *node, const struct author *author);
-
-/* Reads all own events that count, to find what was written again. */
-int originals_find_issued(struct gossip_node *node);
 
 /* Notes the events behind cuts that this node has stored. */
 int originals_find_stored(struct gossip_node *node);

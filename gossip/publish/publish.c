@@ -92,6 +92,8 @@ static int find_all_growth(struct gossip_node *node, struct growth *ret_growth)
 
 static size_t fields_size(const struct publication_fields *fields)
 {
+    if (fields->list != NULL)
+        return list_fields_size(fields->list->size);
     return (fields->key == NULL ? 0 : key_field_size(fields->key)) +
            (fields->supersedes == NULL ? 0 : SUPERSEDES_FIELD_SIZE) +
            (fields->payload == NULL ? 0 : payload_field_size(fields->payload_size)) +
@@ -102,6 +104,8 @@ static size_t fields_size(const struct publication_fields *fields)
 
 static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fields)
 {
+    if (fields->list != NULL)
+        list_fields_write(ret_bytes, fields->list->data, fields->list->size);
     if (fields->key != NULL) {
         key_field_write(ret_bytes, fields->key);
         ret_bytes += key_field_size(fields->key);
@@ -197,12 +201,16 @@ int publish_opening(struct gossip_node *node, uint32_t before)
 
 int publish_fields(struct gossip_node *node, const struct publication_fields *fields)
 {
+    enum gossip_event_kind kind = fields->leaves ? GOSSIP_EVENT_LEAVE
+                                  : fields->has_lost_key || fields->list != NULL
+                                      ? GOSSIP_EVENT_CONTEXT
+                                      : GOSSIP_EVENT_APPLICATION;
     struct growth growth;
     size_t done = 0;
     uint64_t delivery;
     int error;
 
-    if (!fields->leaves && !fields->has_lost_key && !coverage_may_write(node, fields->key))
+    if (kind == GOSSIP_EVENT_APPLICATION && !coverage_may_write(node, fields->key))
         return GOSSIP_ERR_PERMISSION;
     error = epoch_is_due(node) ? epoch_open(node) : GOSSIP_OK;
     delivery = node->delivery;
@@ -232,11 +240,7 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
             return error;
         done += count;
     }
-    error = publish_write(node,
-                          fields->leaves         ? GOSSIP_EVENT_LEAVE
-                          : fields->has_lost_key ? GOSSIP_EVENT_CONTEXT
-                                                 : GOSSIP_EVENT_APPLICATION,
-                          growth.entries + done, growth.count - done, fields);
+    error = publish_write(node, kind, growth.entries + done, growth.count - done, fields);
     if (error < 0)
         return error;
     if (fields->clock == NULL)

@@ -18,9 +18,10 @@ struct publication_fields {
     size_t payload_size;
     const uint8_t *once; /* The key of the request; NULL: it has none. */
     size_t once_size;
-    uint64_t ttl_ms;   /* 0: none. */
-    bool has_lost_key; /* It is the copy of a put or delete, which readers must skip. */
-    bool leaves;       /* It is no application event, but the last one of this node. */
+    const struct writer *list; /* It is a list of copies with these bytes, and has nothing else. */
+    uint64_t ttl_ms;           /* 0: none. */
+    bool has_lost_key;         /* It is the copy of a put or delete, which readers must skip. */
+    bool leaves;               /* It is no application event, but the last one of this node. */
 };
 
 /* Writes one event with these entries, and nothing else. */

@@ -12,9 +12,12 @@
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/kept.h"
 
 enum {
     WRITTEN_AT_ONCE = 64,
+    /* A list follows copies of this weight. Below the floor, it takes about a hundredth of that. */
+    LIST_WEIGHT = LISTED_COPIES_MAX * WEIGHT_OF_PROOF,
     /* Wait at most this long for living peers to show what they hold. */
     LEARN_MS = 30000,
     /* Wait at most so many periods for silent peers, after the first peer was met. By then each
@@ -29,7 +32,7 @@ void reissue_clear(struct reissue *reissue)
     for (size_t i = 0; i < reissue->fetch_count; i++)
         lineage_release(reissue->fetches[i].lineage);
     free(reissue->waiting);
-    free(reissue->issued);
+    issued_clear(&reissue->issued);
     free(reissue->fetches);
     free(reissue->branches);
     memset(reissue, 0, sizeof(*reissue));
@@ -175,13 +178,27 @@ static int write_again(struct gossip_node *node, const struct original *original
         fields.ttl_ms = original->ttl_ms;
     }
     result = publish_fields(node, &fields);
-    if (result >= 0)
-        result = issued_add(&node->reissue, original->hash);
     if (result < 0)
         return result;
     node->stats.reissued++;
     notice.dot = (struct gossip_dot){node->self, node->authors.items[node->self]->stored.have};
     return batch_notice_text(&node->batch, &notice, key);
+}
+
+/* Writes a list, if the copies since the last one have this weight. */
+static int write_list(struct gossip_node *node, uint64_t weight)
+{
+    struct writer list = {0};
+    int error;
+
+    if (node->reissue.unlisted.weight < weight || node->reissue.unlisted.author != node->self ||
+        epoch_is_due(node))
+        return GOSSIP_OK;
+    issued_write_list(node, &list);
+    error = list.failed ? GOSSIP_ERR_NOMEM
+                        : publish_fields(node, &(struct publication_fields){.list = &list});
+    free(list.data);
+    return error;
 }
 
 /* All waiting events are written. If there was no room for more, searches again from the start,
@@ -209,7 +226,7 @@ static int write_waiting(struct gossip_node *node)
         struct original *original = &reissue->waiting[done];
 
         /* Skip it if a peer has sent us our earlier copy. */
-        if (!issued_has(reissue, original->hash)) {
+        if (!issued_has(&reissue->issued, original->hash)) {
             error = write_again(node, original);
             if (error < 0)
                 break;
@@ -217,6 +234,7 @@ static int write_waiting(struct gossip_node *node)
         reissue->waiting_bytes -= original->bytes;
         original_clear(original);
         done++;
+        error = write_list(node, done < reissue->waiting_count ? LIST_WEIGHT : ISSUED_WEIGHT_LEAST);
     }
     reissue->waiting_count -= done;
     if (done > 0 && reissue->waiting_count > 0)
@@ -257,7 +275,7 @@ int reissue_time(struct gossip_node *node)
         return GOSSIP_OK;
     }
     if (!reissue->has_issued)
-        error = originals_find_issued(node);
+        error = issued_find_own(node);
     if (error >= 0 && reissue->is_due) {
         reissue->is_due = false;
         error = originals_find_stored(node);

@@ -6,6 +6,7 @@
 #ifndef GOSSIP_REISSUE_H
 #define GOSSIP_REISSUE_H
 
+#include "gossip/format/copy_list.h"
 #include "gossip/format/event.h"
 #include "gossip/gossip.h"
 #include "gossip/state/runs.h"
@@ -66,15 +67,36 @@ struct known_branch {
     uint8_t first_hash[GOSSIP_HASH_SIZE];
     uint64_t first_hlc;
     uint64_t last; /* Its greatest seq. */
+    bool is_listed;
+};
+
+static inline bool known_branch_is_same(const struct known_branch *a, const struct known_branch *b)
+{
+    return a->author == b->author && memcmp(a->first_hash, b->first_hash, GOSSIP_HASH_SIZE) == 0;
+}
+
+/* The hashes of originals that were written again. All zero: none. */
+struct issued {
+    uint8_t (*hashes)[LISTED_HASH_SIZE];
+    size_t count;
+    size_t capacity;
+    bool is_unsorted; /* Only while it is filled. */
+};
+
+/* The own copies since the last list. */
+struct unlisted {
+    uint32_t author;
+    struct listed_copy copies[LISTED_COPIES_MAX];
+    size_t count;
+    uint64_t weight;
 };
 
 /* The counts and sums fit their lists, and the lists are in the order that they say. */
 struct reissue {
-    bool is_due;                         /* The stored branches must be searched. */
-    bool has_issued;                     /* The list issued is complete. */
-    uint8_t (*issued)[GOSSIP_HASH_SIZE]; /* Hashes of originals that were written again, sorted. */
-    size_t issued_count;
-    size_t issued_capacity;
+    bool is_due;     /* The stored branches must be searched. */
+    bool has_issued; /* The next two are complete. */
+    struct issued issued;
+    struct unlisted unlisted;
     struct original *waiting; /* Ascending by (hlc, hash). */
     size_t waiting_count;
     size_t waiting_capacity;

@@ -149,6 +149,14 @@ void author_note_saved(struct author *author)
     memcpy(author->saved_hash, author->stored.head_hash, GOSSIP_HASH_SIZE);
 }
 
+void author_forget_unstored(struct author *author)
+{
+    if (author->in_run.first_written > author->stored.have)
+        author->in_run.first_written = 0;
+    if (author->in_run.confirmed > author->stored.have)
+        author->in_run.confirmed = author->stored.have;
+}
+
 void author_stir(struct authors *authors, struct author *author)
 {
     authors->counted += author_have(author) - author->counted;

@@ -6,6 +6,7 @@
 #define GOSSIP_AUTHORS_H
 
 #include "gossip/base/bytes.h"
+#include "gossip/format/copy_list.h"
 #include "gossip/format/event.h"
 #include "gossip/state/mentions.h"
 #include "gossip/store.h"
@@ -30,6 +31,15 @@ struct base {
     struct chain chain;
     struct writer context; /* As it is stored: context_read(). */
     bool is_first_epoch;
+};
+
+/* How far the stored events behind an author's fork have copies below the floor: spent.c. */
+struct copied {
+    uint64_t from;   /* All from this seq on have them; 0: not known. */
+    uint64_t weight; /* Of these events. */
+    uint64_t last_delivery;
+    bool awaits; /* The search goes on when the floor passes a copy of this original: */
+    uint8_t awaited[LISTED_HASH_SIZE];
 };
 
 /* Below, "it" is this author.
@@ -86,6 +96,7 @@ struct author {
     uint8_t cut_hash[GOSSIP_HASH_SIZE];
     struct author *next_cut;
     struct signed_record *proof; /* Proof of the fork that made the cut; else NULL. */
+    struct copied copied;
     /* cut_link is set. It stands for event cut, which is not stored here, and proves the event
      * before it. */
     bool has_cut_link;
@@ -170,6 +181,9 @@ static inline void author_note_confirmed(struct author *author, uint64_t seq)
         author->in_run.confirmed = seq;
 }
 
+/* Takes the events out of in_run that the store does not have. */
+void author_forget_unstored(struct author *author);
+
 /* The seq of the last event that counts: stored.have, or the event before the cut. */
 uint64_t author_have(const struct author *author);
 
@@ -179,10 +193,18 @@ const uint8_t *author_head(const struct author *author);
 /* Whether event seq is the cut or comes after it. */
 bool author_is_contested(const struct author *author, uint64_t seq);
 
-/* Whether an eviction has made that cut. Then nobody writes the event again. */
-static inline bool author_is_taken_back(const struct author *author, uint64_t seq)
+/* Whether the author ends at its floor, right before a cut or behind it. It may have dropped a
+ * branch: its record then still has the mentions of that, and the store its events for a while. */
+static inline bool author_is_closed(const struct author *author)
 {
-    return author->proof == NULL && author_is_contested(author, seq);
+    return author->stored.have == author->stored.floor &&
+           author_is_contested(author, author->stored.floor + 1);
+}
+
+/* No event up to this seq is left to read, nor will one come. */
+static inline uint64_t author_last_gone(const struct author *author)
+{
+    return author_is_closed(author) ? GOSSIP_COUNTER_MAX : author->stored.floor;
 }
 
 /* The end of the author's stored chain. */

@@ -87,14 +87,14 @@ struct above {
     void *context;
 };
 
-/* After a floor was taken, the store has events below it for a while. */
+/* After a floor was taken or a branch dropped, the store has their events for a while. */
 static int visit_above(void *context, const struct gossip_record *record)
 {
     const struct gossip_event_record *event = &record->as.event;
     const struct above *above = context;
 
     if (!event->is_damaged && event->author < above->authors->count &&
-        event->seq <= above->authors->items[event->author]->stored.floor)
+        event->seq <= author_last_gone(above->authors->items[event->author]))
         return 0;
     return above->visit(above->context, record);
 }

@@ -1,6 +1,6 @@
 /*
  * The events that are kept below the floor, as excerpts in the store's table: the values as of the
- * floor, and the copies that were written after forks, so that nobody writes them once more.
+ * floor, and the copies after forks or their lists, so that nobody writes them once more.
  *
  * Up to 64 events share the links to one seal. These are stored once, with a count of their users.
  *
@@ -18,6 +18,9 @@
 
 /* Shared links are stored under an author's id and a seal. */
 enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
+
+/* The bytes that an excerpt and its place add to an event, about. */
+enum { WEIGHT_OF_PROOF = 250 };
 
 /* One of the two sides of a table. */
 struct kept {

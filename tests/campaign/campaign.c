@@ -626,6 +626,22 @@ static void require_no_excuse(struct world *world)
     }
 }
 
+/* A node gives back the room that it has borrowed for a fork. */
+static void require_within_limits(struct world *world)
+{
+    for (unsigned i = 0; i < world_nodes(world) && world->options.store_max > 0; i++) {
+        for (unsigned minutes = 0;
+             world_is_sound(world) && world_takes_part(world, i) && world_disk(world, i) != NULL &&
+             virtual_disk_used(world_disk(world, i)) > world->options.store_max;
+             minutes++) {
+            if (minutes == 25)
+                checker_report(world_checker(world), INVARIANT_BOUNDS,
+                               "the files of n%u stay above its limit", i + 1);
+            world_run(world, 60 * SECOND_MS);
+        }
+    }
+}
+
 static void add_budgets(struct campaign_coverage *coverage, const struct gossip *gossip)
 {
     for (enum gossip_budget i = 0; i < GOSSIP_BUDGETS; i++) {
@@ -716,6 +732,7 @@ static void judge_end(struct campaign *campaign)
         world_read_all(world);
     if (world_is_sound(world) && plan->options.keys > 0)
         world_judge_finality(world);
+    require_within_limits(world);
     world_examine(world);
     if (plan->options.restorable && !plan->is_joint)
         require_no_excuse(world);
@@ -853,6 +870,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.cuts, "cuts saved");
     COUNT(checker.contested, "events behind cuts");
     COUNT(checker.reissued, "events issued again");
+    COUNT(checker.branches_dropped, "branches dropped");
     COUNT(checker.excused, "causes behind cuts");
     COUNT(checker.puts, "puts");
     COUNT(checker.deletes, "deletes");

@@ -143,8 +143,7 @@ void operator_repeat(struct campaign *campaign)
 
 /* ---- Steps. ---- */
 
-/* Two things can be too large for a limit: values, and the events of a fork, which are never
- * pruned. The node weighs both, and warns. The limit is raised at most once. */
+/* Only values can be too large for a limit. The node warns of them. It is raised at most once. */
 static bool raise_limit(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
@@ -154,8 +153,7 @@ static bool raise_limit(struct campaign *campaign, unsigned node)
     if (campaign->plan->options.store_max == 0 || campaign->coverage.steps[STEP_RAISE_LIMIT] > 0 ||
         gossip_room(world_gossip(world, node), &room) < 0 ||
         gossip_floor(world_gossip(world, node), &floor) < 0 ||
-        !(floor.gap == GOSSIP_GAP_UNSAVED || room.is_full) ||
-        room.values + room.forks <= room.values_most)
+        !(floor.gap == GOSSIP_GAP_UNSAVED || room.is_full) || room.values <= room.values_most)
         return false;
     world_raise_limit(world, 4);
     for (unsigned i = 0; i < world->count; i++) {

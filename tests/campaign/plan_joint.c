@@ -233,6 +233,7 @@ static void draw_store_max(struct drawing *drawing)
     struct plan *plan = drawing->plan;
 
     plan->options.store_max = GOSSIP_STORE_MAX_LEAST;
+    plan->options.store_spare = 2 * GOSSIP_STORE_MAX_LEAST; /* As with --store-max 30%. */
     if (one_in(drawing, 2))
         return;
     plan->options.rate_max *= 16;

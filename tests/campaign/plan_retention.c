@@ -236,6 +236,7 @@ void plan_small_disks(struct plan *plan, uint64_t seed)
     absence = draw_action(plan, &lots, ACTION_STOP);
     plan->options.store = WORLD_SQLITE;
     plan->options.store_max = GOSSIP_STORE_MAX_LEAST;
+    plan->options.store_spare = 2 * GOSSIP_STORE_MAX_LEAST; /* As with --store-max 30%. */
     if (one_in(&lots, 2))
         plan->retention =
             (struct gossip_retention){.size = sizeof(plan->retention), .keep_events = 1000000};

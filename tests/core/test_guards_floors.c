@@ -16,6 +16,7 @@
 #include "gossip/format/proof.h"
 #include "gossip/format/roster.h"
 #include "gossip/history/branch.h"
+#include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/lineage.h"
@@ -125,6 +126,8 @@ GUARD(behind_the_only_copy_go_events_whose_causes_are_gone)
         if (why == IS_CUT)
             prove_fork(n1, n2, 3);
         commit(n1);
+        for (int i = 0; i < 2 && why == IS_CUT; i++)
+            assert_int_equal(prune(0).events, 0); /* It sweeps, and looks for copies. */
         if (why == NOT_FORCED)
             peer_of(n1, n2)->state = GOSSIP_PEER_SILENT;
         peer_of(n1, n2)->absence.before_ms = ABSENT_MS;
@@ -1561,7 +1564,7 @@ GUARD(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have)
         assert_int_equal(n1->reissue.is_due, own->diverged != 0);
         assert_int_equal(n1->reissue.has_issued, own->diverged == 0);
 
-        OK(originals_find_issued(n1));
+        OK(issued_find_own(n1));
         OK(originals_find_stored(n1));
         assert_int_equal(n1->reissue.waiting_count, own->diverged == 0 ? 0 : 7 - own->diverged);
         n1->reissue.is_due = false;

@@ -752,8 +752,8 @@ GUARD(only_own_copies_that_count_stand_for_an_original)
             prune_all_but(n1, 0);
         if (why == BEHIND_A_CUT)
             prove_fork(n1, n1, 2);
-        OK(originals_find_issued(n1));
-        assert_int_equal(issued_has(&n1->reissue, original), why == OWN);
+        OK(issued_find_own(n1));
+        assert_int_equal(issued_has(&n1->reissue.issued, original), why == OWN);
 
         /* The copy of a copy names the first original. */
         OK(originals_find_stored(n1));
@@ -1008,14 +1008,14 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     assert_int_equal(n1->stats.reissued, 3);
     assert_true(n1->deliveries.last_ttl > n1->delivery - 3);
     assert_int_equal(n1->reissue.waiting_bytes, 0);
-    OK(originals_find_issued(n1));
+    OK(issued_find_own(n1));
     OK(originals_find_stored(n1));
     assert_int_equal(n1->reissue.waiting_count, 0);
 
     /* A copy in a branch that is given up is no copy any more. */
     author_of(n1, n1)->diverged = author_have(author_of(n1, n1));
-    OK(originals_find_issued(n1));
-    assert_int_equal(n1->reissue.issued_count, 2);
+    OK(issued_find_own(n1));
+    assert_int_equal(n1->reissue.issued.count, 2);
 }
 
 GUARD(copy_waits_while_earlier_ones_have_no_room)

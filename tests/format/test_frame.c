@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/format/copy_list.h"
 #include "tests/support/property.h"
 #include "tests/support/vectors.h"
 
@@ -623,15 +624,74 @@ static void test_key_and_beside(void **state)
     assert_true(frame_has_key(&frame, ""));
 }
 
+static void test_copy_list(void **state)
+{
+    struct copy_list list = {
+        .copies = {{300, {1}}}, .count = 1, .branches = {{{2}, {3}, 4, 5}}, .branch_count = 1};
+    static const uint8_t expected[] = {1, 0xac, 2, 1, [19] = 1, 2, [36] = 3, [68] = 4, 5};
+    uint8_t fields[SUPERSEDES_FIELD_SIZE + 2 + sizeof(expected)];
+    struct frame frame = {.kind = 2, .fields = fields, .fields_size = sizeof(fields)};
+    struct writer bytes = {0};
+    struct copy_list read = {0};
+    const uint8_t *hash;
+
+    (void)state;
+    copy_list_write(&list, &bytes);
+    assert_int_equal(bytes.size, sizeof(expected));
+    assert_memory_equal(bytes.data, expected, sizeof(expected));
+    assert_int_equal(list_fields_size(bytes.size), sizeof(fields));
+    list_fields_write(fields, bytes.data, bytes.size);
+    assert_true(copy_list_read(&frame, &read));
+    assert_memory_equal(&read, &list, sizeof(list));
+    assert_true(frame_is_copy_or_list(&frame) && !supersedes_find(&frame, &hash));
+
+    fields[SUPERSEDES_FIELD_SIZE - 1] = 1; /* A copy with that field is no list. */
+    assert_true(!copy_list_read(&frame, &read) && supersedes_find(&frame, &hash));
+    for (size_t size = 0; size < bytes.size; size++) {
+        frame.fields_size = list_fields_size(size);
+        list_fields_write(fields, bytes.data, size);
+        assert_false(copy_list_read(&frame, &read));
+    }
+    free(bytes.data);
+}
+
+static void test_copy_list_bounds(void **state)
+{
+    static uint8_t list[(LISTED_COPIES_MAX + 2) * (1 + LISTED_HASH_SIZE)];
+    static uint8_t fields[sizeof(list) + 64];
+    struct frame frame = {.fields = fields, .fields_size = list_fields_size(sizeof(list))};
+    struct copy_list read;
+
+    (void)state;
+    for (uint8_t more = 0; more <= 1; more++) {
+        write_varint(&(struct writer){.data = list, .capacity = 2}, LISTED_COPIES_MAX + more);
+        list_fields_write(fields, list, sizeof(list));
+        assert_int_equal(copy_list_read(&frame, &read), !more);
+    }
+    for (uint8_t more = 0; more <= 1; more++) {
+        list[0] = 0;
+        list[1] = LISTED_BRANCHES_MAX + more;
+        list_fields_write(fields, list, sizeof(list));
+        assert_int_equal(copy_list_read(&frame, &read), !more);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_key_and_beside), cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_taken),          cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_canonical),      cmocka_unit_test(test_greatest),
-        cmocka_unit_test(test_payload),        cmocka_unit_test(test_payload_field),
-        cmocka_unit_test(test_time),           cmocka_unit_test(test_golden_refused),
+        cmocka_unit_test(test_key_and_beside),
+        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_taken),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_canonical),
+        cmocka_unit_test(test_greatest),
+        cmocka_unit_test(test_payload),
+        cmocka_unit_test(test_payload_field),
+        cmocka_unit_test(test_time),
+        cmocka_unit_test(test_golden_refused),
         cmocka_unit_test(test_golden_events),
+        cmocka_unit_test(test_copy_list),
+        cmocka_unit_test(test_copy_list_bounds),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,6 @@ With GOSSIP_DISK_MINUTES=N, test_left_alone takes so long, on volumes of 64 MiB.
 import contextlib
 import fcntl
 import functools
-import itertools
 import json
 import os
 import pty
@@ -131,26 +130,36 @@ class DiskTest(RetentionFixture):
             wait_until(lambda number=number: self.call("a", "delete", f"k{number}").code == 0, "deletes")
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
 
-    def test_fork_that_fills_the_limit_is_named(self):
+    def test_fork_waits_for_its_author(self):
+        """b holds a large branch of a, which is off. Its room is free once a has written it again."""
         a, b = self.pair(*LIMIT)
+        c = self.up("c", join=a)
+        self.do("a", "wait", "received", "a:1", "--by", "2")
+        c.end()
         a.end()
         files = self.tree(self.path("a"))
         a = self.up("a", *LIMIT, join=b)
-        self.write("a", 45, 20000)
-        self.do("a", "wait", "received", "a:46")
+        self.write("a", 70, 20000)
+        self.do("a", "wait", "received", "a:71")
         a.end()
         b.end()
         set_back(self.path("a"), files)
         a = self.up("a", *LIMIT)
         self.do("a", "publish", "another branch")
-        b = self.up("b", *LIMIT, join=a)
-        wait_until(lambda: self.one("b", "status")["disk"]["forks"] > 2 * 45 * 20000, "originals and copies count")
-        self.assertRegex(self.do("b", "status"), "and the events of forks .*; raise the limit")
-        keys = map(str, itertools.count())
-        wait_until(lambda: "the events of a fork fill it" in self.call("b", "put", next(keys), "v" * 30000).err, "b is full")
+        c = self.up("c", join=a)
+        self.do("a", "wait", "received", "a:2")
+        a.end()
+        b = self.up("b", *LIMIT, join=c)
+        wait_until(lambda: self.one("b", "status")["disk"]["forks"] > 70 * 20000, "the branch counts")
+        self.assertRegex(self.do("b", "status"), "and the events of forks .*; start the node that has forked")
+        self.up("a", *LIMIT, join=b)
+        wait_until(lambda: len(self.lines("c", "log")) == 72, "all events are written again")
+        self.write("a", 20, 20000)
+        wait_until(lambda: self.one("b", "status")["disk"]["forks"] < 3 * 20000, "the branch is gone")
+        self.assertNotIn("events of forks", self.do("b", "status"))
+        self.assertEqual(self.do("b", "log", "--contested"), "")
         b.end()
-        self.up("b", "--store-max", "8MiB", join=a)
-        self.do("b", "put", "k", "v")
+        self.do("b", "verify")
 
     def test_limit_is_checked(self):
         self.refuse_node(self.init(), USAGE, "--store-max", "--store-max", "1MB")

@@ -457,6 +457,42 @@ class RetentionTest(TogetherFixture):
         self.assert_same_answers(a, self.member("late", RELEASE, a, options=options))
 
     @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    def test_list_of_copies(self):
+        """The release keeps its branch for ever. The owner gets its list back from that node, and copies nothing twice."""
+        options = ["--period", "50"]
+        a = self.member("a", GOSSIP, options=options)
+        old = self.member("old", RELEASE, a, options=options)
+        a.publish("common")
+        self.assert_agree([a, old], {"a": 1})
+        a.stop()
+        files = self.tree(a.directory)
+        a.start(old, options=options)
+        a.publish_many(300)
+        self.assert_agree([a, old], {"a": 301})
+        a.stop()
+        old.stop()
+        set_back(a.directory, files)
+        a.start(options=[*options, "--alone-after", "1ms"])
+        a.publish("another branch")
+        old.start(a, options=options)
+        wait_until(lambda: len(old.lines("log")) == 302, "old has the copies, and shows no list")
+        wait_until(lambda: a.clock() == old.clock(), "both have the same clock")
+        clock = a.clock()
+        for member in a, old:
+            member.run("prune", "--older-than", "0s", "--timeout", "50s")
+        self.assertLess(a.lines("status")[0]["floor"]["kept"], 20)
+        late = self.member("late", RELEASE, a, options=options)
+        wait_until(lambda: late.clock() == clock, "late has taken a floor")
+        late.stop()
+        late.run("verify")
+        a.stop()
+        put_back(a.directory, files)
+        a.start(old, options=options)
+        a.run("wait", "in-step")
+        a.run("wait", "received", a.publish("after the floor"))
+        self.assertEqual([event["data"] for event in a.lines("log")], ["after the floor"])
+
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
     def test_floor_of_release(self):
         self.give_floor(RELEASE, GOSSIP)
 

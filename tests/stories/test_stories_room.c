@@ -28,14 +28,21 @@ static const char filler[LARGE];
         story_tell_over(name, WORLD_SQLITE, 1);                                                    \
     }
 
-static struct world *begin(struct story *story, unsigned nodes, uint64_t limit)
+static struct world *begin_spare(struct story *story, unsigned nodes, uint64_t limit,
+                                 uint64_t spare)
 {
     struct world *world = story_begin_with(
         story, nodes,
-        &(struct world_options){.absent_ms = ABSENT, .store_max = limit, .has_reserve = true});
+        &(struct world_options){
+            .absent_ms = ABSENT, .store_max = limit, .store_spare = spare, .has_reserve = true});
 
     story_meet(world);
     return world;
+}
+
+static struct world *begin(struct story *story, unsigned nodes, uint64_t limit)
+{
+    return begin_spare(story, nodes, limit, 0);
 }
 
 static int try_write(struct world *world, unsigned node, const char *key, uint64_t ttl_ms)
@@ -63,6 +70,19 @@ static void write_values(struct world *world, unsigned count)
         snprintf(key, sizeof(key), "k%u", i);
         assert_int_equal(try_write(world, 0, key, 0), GOSSIP_OK);
     }
+}
+
+static void prune_all(struct world *world, unsigned node)
+{
+    struct gossip_pruned pruned;
+
+    world_ask_members(world, node);
+    world_run(world, 15 * STORY_SECOND_MS);
+    assert_int_equal(
+        world_prune(world, node,
+                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
+        GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
 }
 
 static void end_in_step(struct story *story)
@@ -214,20 +234,26 @@ static void full_disks_wait_for_others(struct story *story)
 }
 ROOM_STORY(full_disks_wait_for_others)
 
-/* Asserts that forks take about as much room as so many large events. */
+/* Asserts that forks take about as much room as so many large events. Lists take a little, and
+ * a copy may wait for its list. */
 static void assert_forks(struct world *world, unsigned node, uint64_t events)
 {
     struct gossip_room room = {.size = sizeof(room)};
 
     assert_int_equal(gossip_room(world_gossip(world, node), &room), GOSSIP_OK);
-    assert_in_range(room.forks, events * LARGE, events * LARGE * 11 / 10);
+    assert_in_range(room.forks, events * LARGE, events * LARGE * 11 / 10 + 2 * LARGE);
 }
 
-/* n1 knows of its fork, and fills up. Only n3, which is absent, has the end of the other branch. */
+static bool has_dropped_branch(struct world *world, unsigned node)
+{
+    return author_is_closed(world_gossip(world, node)->node->authors.cut);
+}
+
+/* n1 mends its fork, and drops its branch. Only n3, which is absent, has the end of the other
+ * branch. */
 static void branch_of_an_absent_member_is_written_again(struct story *story)
 {
     struct world *world = begin(story, 3, 4 * MIB);
-    char key[] = "0";
 
     story_tells(world, 0, "before the fork");
     story_meet(world);
@@ -243,25 +269,113 @@ static void branch_of_an_absent_member_is_written_again(struct story *story)
     world_start(world, 1);
     story_settle(world);
     world_run(world, 2 * ABSENT);
-    for (; try_write(world, 0, key, 0) == GOSSIP_OK; key[0]++)
-        assert_true(key[0] < 'z');
+    write_events(world, 3 * MIB);
     world_run(world, STORY_MINUTE_MS);
-    assert_forks(world, 0, 60); /* The originals, and their copies. */
-    world_raise_limit(world, 4);
-    for (unsigned i = 0; i < 3; i++) {
-        world_stop(world, i);
-        world_start(world, i);
-    }
+    assert_true(has_dropped_branch(world, 0));
+    assert_forks(world, 0, 0);
+    world_start(world, 2);
     world_run(world, 5 * STORY_MINUTE_MS);
     assert_string_equal(story_values(world, 1), "rare");
     end_in_step(story);
 }
 ROOM_STORY(branch_of_an_absent_member_is_written_again)
 
-/* n1 has forked and is off. Its branch stays at n2, until an eviction ends the wait. */
-static void contested_events_wait_for_their_author(struct story *story)
+/* n1 has dropped its own branch and restarted when it gets the other one. It still knows that the
+ * put of n3 is older than its own branch, and so has replaced the put of the other. */
+static void dropped_branch_still_tells_what_was_replaced(struct story *story)
 {
     struct world *world = begin(story, 3, 4 * MIB);
+
+    story_back_up(world, 0);
+    story_tells(world, 0, "at both");
+    story_meet(world);
+    world_stop(world, 1);
+    story_puts(world, 0, "replaced");
+    story_await(world, 2, 0, 2);
+    world_stop(world, 0);
+    story_puts(world, 2, "present");
+    world_stop(world, 2);
+    world_run(world, STORY_MINUTE_MS);
+    story_set_back(world, 0);
+    write_events(world, 30 * LARGE);
+    world_start(world, 1);
+    world_heal(world);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    write_events(world, 3 * MIB);
+    world_run(world, STORY_MINUTE_MS);
+    assert_true(has_dropped_branch(world, 0));
+    world_stop(world, 0);
+    world_start(world, 0);
+    world_start(world, 2);
+    story_settle(world);
+    world_run(world, 5 * STORY_MINUTE_MS);
+    assert_string_equal(story_values(world, 1), "present");
+    end_in_step(story);
+}
+ROOM_STORY(dropped_branch_still_tells_what_was_replaced)
+
+/* Each branch takes half of the store. */
+static void forks_wear_no_limit_out(struct story *story)
+{
+    enum { FORKS = 8, EVENTS = 55 };
+    struct world *world = begin(story, 2, 4 * MIB);
+    struct checker_stats stats;
+
+    for (unsigned i = 0; i < FORKS; i++) {
+        story_tells(world, 0, "before the fork");
+        story_meet(world);
+        story_back_up(world, 0);
+        write_events(world, EVENTS * LARGE);
+        story_meet(world);
+        story_set_back(world, 0);
+        story_tells(world, 0, "another branch");
+        story_settle(world);
+        assert_true(world_run_until(world, story_in_step, 5 * STORY_MINUTE_MS));
+    }
+    checker_stats(world_checker(world), &stats);
+    assert_true(stats.reissued * LARGE > 6 * MIB);
+    checker_reissues(world_checker(world), (unsigned[]){0, 1}, 2);
+    end_in_step(story);
+}
+ROOM_STORY(forks_wear_no_limit_out)
+
+/* n2 has pruned the fork, so n1 must copy its whole branch before it takes the floor. */
+static void owner_borrows_room_for_its_copies(struct story *story)
+{
+    for (uint64_t spare = 0; spare <= 8 * MIB; spare += 8 * MIB) {
+        struct world *world = begin_spare(story, 2, 4 * MIB, spare);
+        struct gossip_floor floor = {.size = sizeof(floor)};
+
+        story_back_up(world, 0);
+        story_puts(world, 0, "pruned");
+        story_meet(world);
+        prune_all(world, 1);
+        story_set_back(world, 0);
+        write_events(world, 90 * LARGE);
+        world_heal(world);
+        world_run(world, 30 * STORY_MINUTE_MS);
+        if (spare == 0) {
+            assert_int_equal(gossip_floor(world_gossip(world, 0), &floor), GOSSIP_OK);
+            assert_int_not_equal(floor.gap, GOSSIP_GAP_NONE);
+            world_raise_limit(world, 2);
+            world_stop(world, 0);
+            world_start(world, 0);
+            world_run(world, 5 * STORY_MINUTE_MS);
+        }
+        assert_true(virtual_disk_used(world_disk(world, 0)) <= world->options.store_max);
+        assert_true(story_stats(world, 0).reissued > 0 && story_in_step(world));
+        assert_string_equal(story_values(world, 0), "pruned");
+        end_in_step(story);
+    }
+}
+ROOM_STORY(owner_borrows_room_for_its_copies)
+
+enum author_end { AUTHOR_RETURNS, AUTHOR_IS_REMOVED, AUTHOR_IS_EVICTED, AUTHOR_ENDS };
+
+/* n1 has forked and is off. Its branch stays at n2, until it is back or out. */
+static void wait_for_author(struct story *story, enum author_end end)
+{
+    struct world *world = begin_spare(story, 3, 4 * MIB, end == AUTHOR_RETURNS ? 8 * MIB : 0);
     char key[] = "a";
 
     story_back_up(world, 0);
@@ -283,11 +397,22 @@ static void contested_events_wait_for_their_author(struct story *story)
     assert_forks(world, 1, 80);
     assert_int_equal(try_write(world, 1, key, 0), GOSSIP_ERR_FULL);
     assert_int_equal(world_gossip(world, 1)->node->authors.cut->stored.floor, 0);
-    assert_true(world_evict_by(world, 0, 2));
-    world_run(world, STORY_MINUTE_MS);
+    if (end == AUTHOR_RETURNS)
+        world_start(world, 0);
+    else
+        assert_true(end == AUTHOR_IS_REMOVED ? world_remove(world, 0, 2, false)
+                                             : world_evict_by(world, 0, 2));
+    world_run(world, (end == AUTHOR_RETURNS ? 10 : 1) * STORY_MINUTE_MS);
     assert_int_equal(try_write(world, 1, key, 0), GOSSIP_OK);
+    world_run(world, STORY_MINUTE_MS);
     assert_forks(world, 1, 0);
     story_end(story);
+}
+
+static void contested_events_wait_for_their_author(struct story *story)
+{
+    for (enum author_end end = 0; end < AUTHOR_ENDS; end++)
+        wait_for_author(story, end);
 }
 ROOM_STORY(contested_events_wait_for_their_author)
 
@@ -311,19 +436,6 @@ static void hot_key_fills_no_lone_node(struct story *story)
     }
 }
 ROOM_STORY(hot_key_fills_no_lone_node)
-
-static void prune_all(struct world *world, unsigned node)
-{
-    struct gossip_pruned pruned;
-
-    world_ask_members(world, node);
-    world_run(world, 15 * STORY_SECOND_MS);
-    assert_int_equal(
-        world_prune(world, node,
-                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
-        GOSSIP_OK);
-    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
-}
 
 /* One batch, so that the values share their links. */
 static void change_values(struct world *world, unsigned first, unsigned last, const char *text)
@@ -553,6 +665,9 @@ int main(void)
         STORY_TEST(full_disks_in_a_line),
         STORY_TEST(full_disks_wait_for_others),
         STORY_TEST(branch_of_an_absent_member_is_written_again),
+        STORY_TEST(dropped_branch_still_tells_what_was_replaced),
+        STORY_TEST(forks_wear_no_limit_out),
+        STORY_TEST(owner_borrows_room_for_its_copies),
         STORY_TEST(contested_events_wait_for_their_author),
         STORY_TEST(hot_key_fills_no_lone_node),
         STORY_TEST(pruning_gets_past_small_values),

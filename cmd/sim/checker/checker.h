@@ -97,9 +97,10 @@ struct checker_stats {
     uint64_t cuts;      /* Cuts that were saved, at all nodes. */
     uint64_t contested; /* Events that were delivered and later cut off, at all nodes. */
     uint64_t reissued;  /* Events that write again what was cut off. */
-    uint64_t excused;   /* Causes behind a cut that were missing at a delivery, as they may be. */
-    uint64_t unknown;   /* Of restarts, those after a save whose outcome was unknown, */
-    uint64_t returned;  /* and of these, those after which the store held that save. */
+    uint64_t branches_dropped;
+    uint64_t excused;  /* Causes behind a cut that were missing at a delivery, as they may be. */
+    uint64_t unknown;  /* Of restarts, those after a save whose outcome was unknown, */
+    uint64_t returned; /* and of these, those after which the store held that save. */
     uint64_t relations;
     uint64_t puts; /* Without copies, as the next four. */
     uint64_t deletes;
@@ -327,6 +328,9 @@ int checker_finality(struct checker *checker, const unsigned *nodes, size_t coun
 /* Tells which node lacks what, one line each. */
 void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,
                           char *ret_text, size_t size);
+
+/* Whether any dot has two contents. */
+bool checker_has_fork(const struct checker *checker);
 
 /* Call this when these nodes agree. Checks events behind the cut of a fork that one of the nodes
  * holds, and one that can still write has written: each must have been written again, once. */

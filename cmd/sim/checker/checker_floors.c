@@ -170,6 +170,14 @@ static void check_retention(struct checker *checker, unsigned number, size_t pla
         report(checker, number, "prunes an event that its reader has not got", event);
 }
 
+/* Whether the owner of a fork needs a contested event no more. */
+static bool is_copied(const struct checker *checker, const struct node_record *node,
+                      const struct history_event *event)
+{
+    return (event->kind != GOSSIP_EVENT_APPLICATION && event->supersedes == NULL) ||
+           checker_count_copies(checker, node, event) > 0;
+}
+
 static void check_pruned(struct checker *checker, unsigned number)
 {
     const struct node_record *node = &checker->nodes[number];
@@ -206,9 +214,8 @@ static void check_pruned(struct checker *checker, unsigned number)
         checker->stats.checks += 4;
         checker->stats.pruned++;
         if (checker_is_cut(node, event->author, event->seq)) {
-            uint64_t evicted = checker->history.authors[event->author].evicted;
-
-            if (!checker->is_forced || evicted == 0 || event->seq < evicted)
+            if (!checker->is_forced ||
+                !(checker_is_abandoned(checker, number, event) || is_copied(checker, node, event)))
                 report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
             continue; /* It must not excuse the loss of a value that it had replaced. */
         }
@@ -218,6 +225,48 @@ static void check_pruned(struct checker *checker, unsigned number)
         checker_check_holders(checker, number, node->deliveries[i]);
         event->is_pruned = true;
     }
+}
+
+/* ---- Branches that are dropped. ---- */
+
+/* Whether the record makes its author end before the cut, where its floor is already. */
+static bool drops_branch(const struct node_record *node, const struct gossip_author_record *record)
+{
+    uint32_t author = checker_author(node, record->number);
+
+    return record->floor == counts_get(&node->floors, author) && record->have == record->floor &&
+           record->cut == record->floor + 1 && record->cut == counts_get(&node->cuts, author) &&
+           counts_get(&node->have, author) > record->have;
+}
+
+static void check_dropped(struct checker *checker, unsigned number, uint32_t author)
+{
+    struct node_record *node = &checker->nodes[number];
+
+    checker->stats.branches_dropped++;
+    node->dropping = author + 1;
+    for (uint64_t seq = counts_get(&node->cuts, author); seq <= counts_get(&node->have, author);
+         seq++) {
+        uint32_t held = checker_held_event(node, author, seq);
+
+        checker->stats.checks++;
+        if ((checker->retention == NULL && !checker->is_forced) ||
+            !is_copied(checker, node, &checker->history.events[held]))
+            report(checker, number, "drops an event of a fork that is still needed", held);
+    }
+}
+
+void checker_drop_branch(struct checker *checker, struct node_record *node)
+{
+    uint32_t author = node->dropping - 1;
+
+    counts_set(&node->have, author, counts_get(&node->floors, author));
+    for (size_t i = 0; i < node->delivery_count; i++) {
+        if (node->deliveries[i] != HISTORY_NONE &&
+            checker->history.events[node->deliveries[i]].author == author)
+            node->deliveries[i] = HISTORY_NONE;
+    }
+    node->dropping = 0;
 }
 
 /* ---- Commits. ---- */
@@ -320,7 +369,7 @@ static bool read_floors(struct checker *checker, unsigned number,
         const struct gossip_author_record *record = &commit->records[i].as.author;
         uint32_t last;
 
-        if (commit->records[i].kind != GOSSIP_RECORD_AUTHOR)
+        if (commit->records[i].kind != GOSSIP_RECORD_AUTHOR || drops_branch(node, record))
             continue;
         last = last_of(checker, node, record);
         if (last == HISTORY_NONE) {
@@ -337,9 +386,12 @@ static bool read_floors(struct checker *checker, unsigned number,
         counts_set(&node->floors_tried, checker_author(node, record->number), record->floor);
     }
     for (size_t i = 0; i < commit->removal_count; i++) {
+        uint32_t author = checker_author(node, commit->removals[i].author);
+        uint64_t floor = counts_get(&node->floors_tried, author);
+
         if (counts_get(&given_up, commit->removals[i].author) == 0 &&
-            commit->removals[i].last >
-                counts_get(&node->floors_tried, checker_author(node, commit->removals[i].author)))
+            commit->removals[i].last > floor &&
+            !(counts_get(&node->have, author) <= floor && checker_is_cut(node, author, floor + 1)))
             checker_report(checker, INVARIANT_RETENTION, "n%u removes events above its floor",
                            number + 1);
     }
@@ -373,6 +425,12 @@ void checker_committed(struct checker *checker, unsigned number, const struct go
 
         if (commit->records[i].kind != GOSSIP_RECORD_AUTHOR)
             continue;
+        if (drops_branch(node, record)) {
+            check_dropped(checker, number, checker_author(node, record->number));
+            if (result == GOSSIP_OK)
+                checker_drop_branch(checker, node);
+            continue;
+        }
         check_last(checker, number, record);
         if (result != GOSSIP_OK)
             continue;

@@ -161,6 +161,16 @@ static bool is_evicted(struct checker *checker, const struct gossip_identity *id
     return false;
 }
 
+bool checker_is_abandoned(struct checker *checker, unsigned number,
+                          const struct history_event *event)
+{
+    const struct history_author *author = &checker->history.authors[event->author];
+    const struct gossip_identity *owner = checker->nodes[author->node].identity;
+
+    return (author->evicted != 0 && event->seq >= author->evicted) || is_evicted(checker, owner) ||
+           has_left(checker, number, owner->key);
+}
+
 void checker_rebooted(struct checker *checker, unsigned number)
 {
     checker->nodes[number].has_rebooted = checker->nodes[number].is_guarded = true;

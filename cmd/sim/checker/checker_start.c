@@ -112,6 +112,16 @@ static int take_rebuilt(struct walk *walk, uint32_t author, const struct gossip_
     return 0;
 }
 
+/* Whether the store's author ends at its floor, and its cut allows no further event. */
+static bool is_closed(const struct walk *walk, uint32_t author)
+{
+    uint64_t floor = counts_get(&walk->floors, author);
+    uint64_t cut = counts_get(&walk->cuts, author);
+
+    return walk->checker->nodes[walk->number].had_floor && cut != 0 && cut <= floor + 1 &&
+           counts_get(&walk->rows, author) == floor;
+}
+
 static int walk_event(void *context, const struct gossip_record *record)
 {
     struct walk *walk = context;
@@ -123,7 +133,7 @@ static int walk_event(void *context, const struct gossip_record *record)
     char text[HISTORY_TEXT_MAX];
 
     checker->stats.checks++;
-    if (event->seq <= counts_get(&walk->floors, author))
+    if (event->seq <= counts_get(&walk->floors, author) || is_closed(walk, author))
         return 0; /* It waits to be swept. */
     note_first_delivery(walk, event->delivery);
     pass_pruned(walk, event->delivery - 1);
@@ -159,13 +169,17 @@ static int walk_store(struct walk *walk, struct gossip_store *store)
 {
     struct checker *checker = walk->checker;
     int error = store->ops->load(store, walk_record, walk);
+    struct node_record *node = &checker->nodes[walk->number];
     struct floor_marks marks = {0};
 
+    if (node->dropping != 0 && !walk->is_anew && is_closed(walk, node->dropping - 1))
+        checker_drop_branch(checker, node);
+    node->dropping = 0;
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
         error = checker_load_floors(checker, walk->number, &walk->floors, walk->is_anew);
     /* A recovery that loses the floor leaves its marks, and the node ignores them. */
     if (error >= 0 && walk->is_anew && !counts_equal(&walk->floors, &(struct counts){0}))
-        error = checker_read_marks(checker->nodes[walk->number].table, &marks);
+        error = checker_read_marks(node->table, &marks);
     counts_copy(&walk->have, &walk->floors);
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
         error = store->ops->follow(store, 0, walk_event, walk);

@@ -93,6 +93,7 @@ struct node_record {
     struct counts floors;
     struct counts floors_tried; /* With its last commit, whose outcome may be unknown. */
     bool had_floor;             /* At any time. */
+    uint32_t dropping;          /* 1 + the author whose branch a commit of unknown outcome drops. */
     struct gossip_table *table; /* Of its store, while it is up. */
     struct event_set lost;      /* What it held whenever it was set back or took a floor, */
     uint64_t set_back_ms;       /* and when that last happened. */
@@ -322,6 +323,17 @@ void checker_note_losses(const struct checker *checker, struct node_record *node
 
 /* node answers member, so it has just heard it. */
 void checker_note_heard(struct checker *checker, unsigned number, unsigned member);
+
+/* The commit that node->dropping tells of has taken place. */
+void checker_drop_branch(struct checker *checker, struct node_record *node);
+
+/* How many of the events that count at node are copies of this event, or of its original. */
+unsigned checker_count_copies(const struct checker *checker, const struct node_record *node,
+                              const struct history_event *event);
+
+/* Whether the author of an event was put out, or node knows that it has left. */
+bool checker_is_abandoned(struct checker *checker, unsigned number,
+                          const struct history_event *event);
 
 /* Checks that the members of node let it prune an event. */
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event);

@@ -380,7 +380,9 @@ static uint32_t draw_event(struct checker *checker, const struct node_record *no
 {
     uint32_t event = node->deliveries[splitmix_below(&checker->lots, node->delivery_count)];
 
-    while (!event_set_has(&node->delivered, event))
+    /* A branch that was dropped is as if the node had never had it. */
+    while (!event_set_has(&node->delivered, event) ||
+           !counts_include(&node->have, &checker->history.events[event]))
         event = (uint32_t)splitmix_below(&checker->lots, checker->history.event_count);
     return event;
 }
@@ -721,6 +723,11 @@ void checker_disagreement(const struct checker *checker, const unsigned *nodes, 
 
 /* ---- What was written behind a cut, and written again. ---- */
 
+bool checker_has_fork(const struct checker *checker)
+{
+    return checker->stats.forks > 0;
+}
+
 bool checker_has_writer(const struct checker *checker, const unsigned *nodes, size_t count,
                         uint32_t author)
 {
@@ -731,10 +738,8 @@ bool checker_has_writer(const struct checker *checker, const unsigned *nodes, si
     return false;
 }
 
-/* How many of the events that count at node are copies of this event. Each copy names the original,
- * also if the event is a copy itself. */
-static unsigned count_copies(const struct checker *checker, const struct node_record *node,
-                             const struct history_event *event)
+unsigned checker_count_copies(const struct checker *checker, const struct node_record *node,
+                              const struct history_event *event)
 {
     const uint8_t *original = event->supersedes != NULL ? event->supersedes : event->hash;
     unsigned count = 0;
@@ -767,7 +772,7 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
                 !checker_has_writer(checker, nodes, count, event->author))
                 continue;
             checker->stats.checks++;
-            issues = count_copies(checker, &checker->nodes[nodes[0]], event);
+            issues = checker_count_copies(checker, &checker->nodes[nodes[0]], event);
             if (issues == 0 && checker_is_split(checker, event->author))
                 checker->stats.excuses[EXCUSE_SPLIT] = true;
             else if (issues != 1)

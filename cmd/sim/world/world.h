@@ -79,6 +79,7 @@ struct world_options {
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     uint64_t absent_ms;   /* As in gossip_options. */
     uint64_t store_max;   /* The same; only for WORLD_SQLITE. */
+    uint64_t store_spare; /* The same. */
     bool has_reserve;     /* SQLite holds room back for a full disk, also without store_max. */
     uint64_t rate_max;    /* As in gossip_options. */
     uint32_t expiry_s;    /* If not 0, nodes that are added expire, and the first ones may evict. */

@@ -411,6 +411,8 @@ static int watched_table_measure(struct gossip_table *table, struct gossip_usage
     struct world_node *node = ((struct watched_table *)table)->node;
     uint64_t limit = node->store_max;
 
+    if (world_checker_of(node) != NULL && limit > 0 && checker_has_fork(node->world->checker))
+        limit += node->world->options.store_spare;
     if (world_checker_of(node) != NULL && limit > 0 && virtual_disk_used(node->disk) > limit)
         checker_report(node->world->checker, INVARIANT_BOUNDS,
                        "the files of n%u take %" PRIu64 " bytes, and its limit is %" PRIu64,

@@ -1,0 +1,148 @@
+#include "gossip/floors/spent.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/floors/floor_store.h"
+#include "gossip/history/issued.h"
+#include "gossip/members/standing.h"
+
+enum {
+    STRIDE = 64,              /* Events that are read in one go. */
+    WEIGHT_AT_ONCE = 4 << 20, /* Each call reads all lists again, so it does more than a slice. */
+};
+
+bool spent_is_abandoned(const struct gossip_node *node, const struct author *author, uint64_t seq)
+{
+    uint32_t peer;
+
+    if (!author_is_contested(author, seq))
+        return false;
+    peer = peers_find_key(&node->peers, author->stored.key);
+    return author->proof == NULL || standing_is_named(node, author->stored.key) ||
+           (peer != NO_PEER && node->peers.items[peer]->has_left);
+}
+
+uint64_t spent_revision(const struct gossip_node *node)
+{
+    return node->records.count + node->lasting.departures;
+}
+
+/* The first contested event that is stored, or would be. */
+static uint64_t first_of(const struct author *author)
+{
+    return most(author->stored.cut, author->stored.floor + 1);
+}
+
+static bool is_copied(const struct author *author)
+{
+    return author->copied.from != 0 && author->copied.from <= first_of(author);
+}
+
+/* A floor past the cut keeps the owner from verifying a branch that comes late. So copies let the
+ * floor rise only if it has passed the cut already. */
+bool spent_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq)
+{
+    return spent_is_abandoned(node, author, seq) ||
+           (author_is_contested(author, author->stored.floor) && is_copied(author));
+}
+
+int spent_is_kept_in_vain(struct gossip_node *node, const struct author *author,
+                          const struct excerpt *kept, struct spent_copies *copies)
+{
+    int error = GOSSIP_OK;
+
+    if (spent_is_abandoned(node, author, kept->seq))
+        return 1;
+    if (copies->key != author->stored.key)
+        error = issued_find_kept(node, author->stored.key, &copies->issued);
+    copies->key = author->stored.key;
+    return error < 0 ? error
+                     : issued_has(&copies->issued, issued_original(&kept->frame, kept->hash));
+}
+
+void spent_note_copy(struct gossip_node *node, const uint8_t *original)
+{
+    for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
+        if (memcmp(author->copied.awaited, original, LISTED_HASH_SIZE) == 0)
+            author->copied.awaits = false;
+    }
+}
+
+static struct author *find_due(const struct gossip_node *node)
+{
+    for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
+        if (!node->floor.exists || author->proof == NULL || author->copied.awaits ||
+            author->stored.have < first_of(author) || author->stored.number == node->self)
+            continue;
+        if (!is_copied(author) || (author->stored.floor + 1 == author->stored.cut &&
+                                   author->copied.weight >= ISSUED_WEIGHT_LEAST))
+            return author;
+    }
+    return NULL;
+}
+
+bool spent_has_work(const struct gossip_node *node)
+{
+    return find_due(node) != NULL;
+}
+
+struct search {
+    struct issued issued;
+    struct copied copied;
+    uint64_t read; /* The weight of all events that it has read. */
+};
+
+static int look_at(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    struct search *search = context;
+    const uint8_t *original;
+    struct frame frame;
+
+    if (!frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    search->read += issued_weight(&frame);
+    search->copied.last_delivery = most(search->copied.last_delivery, event->delivery);
+    if (!issued_is_wanted(&frame))
+        return 0;
+    search->copied.weight += issued_weight(&frame);
+    original = issued_original(&frame, event->hash);
+    if (issued_has(&search->issued, original))
+        return 0;
+    search->copied.awaits = true;
+    memcpy(search->copied.awaited, original, LISTED_HASH_SIZE);
+    return 0;
+}
+
+/* Goes backwards, because the last event of a branch is the last to get its copy. */
+static int search_branch(struct gossip_node *node, struct author *author)
+{
+    struct search search = {.copied = author->copied};
+    int error = issued_find_kept(node, author->stored.key, &search.issued);
+
+    while (error >= 0 && !author->copied.awaits && !is_copied(author) &&
+           search.read < WEIGHT_AT_ONCE) {
+        uint64_t end = author->copied.from != 0 ? author->copied.from : author->stored.have + 1;
+
+        search.copied.from = end - least(STRIDE, end - first_of(author));
+        error = events_read(&node->contexts, author->stored.number, search.copied.from, end - 1,
+                            look_at, &search);
+        if (search.copied.awaits) {
+            search.copied.from = author->copied.from;
+            search.copied.weight = author->copied.weight;
+        }
+        if (error >= 0)
+            author->copied = search.copied;
+    }
+    issued_clear(&search.issued);
+    return error;
+}
+
+int spent_work(struct gossip_node *node)
+{
+    struct author *author = find_due(node);
+
+    return is_copied(author) ? floor_drop_branch(node, author, author->copied.last_delivery)
+                             : search_branch(node, author);
+}
