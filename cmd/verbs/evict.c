@@ -102,8 +102,8 @@ static const struct command_option options[] = {
      OPTION_TEXT(struct evict_options, after),
      .since = 4,
      .value = "EVENT",
-     .text = "keep only this event of the member, and its events that this one had seen; or none. "
-             "First shows the value that each key will have"},
+     .text = "keep only EVENT and the member's events that it had seen; none keeps nothing. The "
+             "command first shows the value that each key will have"},
     {.name = "cluster",
      OPTION_TEXT(struct evict_options, cluster),
      .value = "KEYFILE",

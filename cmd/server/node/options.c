@@ -347,10 +347,10 @@ const struct command_option node_option_table[] = {
      .since = 3,
      .value = "SIZE",
      .text = "the most that the node's files may take, from 4MiB, or a share of the volume such as "
-             "30%, of which a fork's repair may take up to three; near it the oldest events are "
-             "pruned, whatever would keep them, but never a "
-             "value, nor the only copy in a cluster, except an own replaced put with a ttl while "
-             "all members are absent, and contested events of a member that is out (any size)"},
+             "30%. The repair of a fork may triple a share, up to 90%. Near the limit the node "
+             "prunes its oldest events, whatever would keep them. Values stay. So does the only "
+             "copy in a cluster, except contested events of a member that is out, and own replaced "
+             "puts with a ttl while all members are absent (any size)"},
     {.name = "rate-max",
      OPTION_AMOUNT(struct node_options, node.rate_max, MEASURE_RATE, 1, GOSSIP_RATE_LEAST,
                    UNITS_MAX),
