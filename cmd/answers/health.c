@@ -150,7 +150,7 @@ static bool warn_of_values(const struct subject *subject, size_t label_width, st
         text_print(text, " and the events of forks %s", units_write_size(room.forks).text);
     text_print(text, ", and above %s a floor may not fit into --store-max; %sraise the limit\n",
                units_write_size(room.values_most).text,
-               room.forks > room.values ? "start the node that has forked, remove it, or "
+               room.forks > room.values ? "start the node that has forked, or "
                                         : "delete values, or ");
     return true;
 }

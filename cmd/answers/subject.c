@@ -361,9 +361,9 @@ struct shown_full subject_full(const struct subject *subject)
         return SHOWN_FULL("the store is at --store-max, and cannot be pruned right now",
                           "try again in a moment");
     if (room.forks > room.values && room.values + room.forks >= room.limit / 8)
-        return SHOWN_FULL(
-            "the store is at --store-max, and the events of a fork fill it",
-            "start the node that has forked, or remove it; if it runs, raise the limit");
+        return SHOWN_FULL("the store is at --store-max, and the events of a fork fill it",
+                          "start the node that has forked, or raise the limit; if you remove that "
+                          "node, its contested writes are lost");
     if (room.values < room.limit / 8)
         return SHOWN_FULL(
             "--store-max leaves no room beside values and other files",

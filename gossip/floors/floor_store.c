@@ -421,7 +421,6 @@ int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t 
     author->stored = record.as.author;
     author->tail = author_stored_chain(author);
     author->head_sealed = true; /* Its excerpt has the seal. */
-    author->copied = (struct copied){0};
     author_forget_unstored(author);
     author_note_saved(author);
     node->floor.swept = 0;

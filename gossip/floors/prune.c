@@ -514,7 +514,9 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
         return floor_sweep(node);
     if (spent_has_work(node))
         return spent_work(node);
-    result = retention->keep_bytes > 0 ? measure(node) : 0;
+    result = raise_apply_lists(node);
+    if (result == 0 && retention->keep_bytes > 0)
+        result = measure(node);
     if (result != 0)
         return result < 0 ? result : GOSSIP_OK;
     raise_begin(node, &slice.raise);

@@ -101,7 +101,8 @@ static int remove_kept(struct raise *raise, const struct kept_event *kept)
     return error < 0 ? error : kept_remove(&raise->commit.changes, kept);
 }
 
-/* The list stands for its copies from now on. A kept one may be of another branch. */
+/* The list stands for its copies from now on. A kept one that does not fit is of another
+ * branch, or the list is false: then reading on would be in vain. */
 static int remove_listed(struct gossip_node *node, struct raise *raise, const uint8_t *author,
                          const struct copy_list *list)
 {
@@ -116,9 +117,13 @@ static int remove_listed(struct gossip_node *node, struct raise *raise, const ui
         if (put != NULL && !put->is_removed)
             *put = raise->puts[--raise->count];
         result = put != NULL ? 0 : kept_get(kept_of(node), &kept);
-        if (result > 0 && memcmp(issued_original(&kept.excerpt.frame, kept.excerpt.hash),
-                                 list->copies[i].original, LISTED_HASH_SIZE) == 0)
-            result = remove_kept(raise, &kept);
+        if (result <= 0)
+            continue;
+        raise->read_size += kept.bytes.size;
+        if (memcmp(issued_original(&kept.excerpt.frame, kept.excerpt.hash),
+                   list->copies[i].original, LISTED_HASH_SIZE) != 0)
+            break;
+        result = remove_kept(raise, &kept);
     }
     kept_event_clear(&kept);
     return result;
@@ -130,6 +135,7 @@ static int keep_copy(struct gossip_node *node, struct raise *raise,
     struct copy_list list;
     int error = GOSSIP_OK;
 
+    node->floor.copies_passed++;
     if (copy_list_read(frame, &list))
         error = remove_listed(node, raise, node->authors.ids[event->author], &list);
     else
@@ -287,14 +293,13 @@ static int thin(struct gossip_node *node, struct raise *raise)
 }
 
 /* Returns 1 or 0. The owner of a value behind a fork's cut may still write it again. */
-static int is_needed(struct gossip_node *node, const struct kept_event *kept, bool drops_deleted,
-                     struct spent_copies *copies)
+static int is_needed(struct gossip_node *node, const struct kept_event *kept, bool drops_deleted)
 {
-    const struct author *author = authors_get(&node->authors, kept->excerpt.author);
+    struct author *author = authors_get(&node->authors, kept->excerpt.author);
     const char *key = place_key(&kept->place);
 
     if (author != NULL && author_is_contested(author, kept->excerpt.seq)) {
-        int is_spent = spent_is_kept_in_vain(node, author, &kept->excerpt, copies);
+        int is_spent = spent_is_kept_in_vain(node, author, &kept->excerpt);
 
         return is_spent < 0 ? is_spent : !is_spent;
     }
@@ -304,7 +309,6 @@ static int is_needed(struct gossip_node *node, const struct kept_event *kept, bo
 int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place)
 {
     struct kept_event kept = {.place = *place};
-    struct spent_copies copies = {0};
     struct floor_commit commit;
     int more = 1;
     int error = GOSSIP_OK;
@@ -313,7 +317,7 @@ int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *
     for (size_t i = 0;
          i < DROPPED_AT_ONCE && error >= 0 && (more = kept_next(kept_of(node), NULL, &kept)) > 0;
          i++) {
-        error = is_needed(node, &kept, drops_deleted, &copies);
+        error = is_needed(node, &kept, drops_deleted);
         if (error == 0)
             error = kept_remove(&commit.changes, &kept);
     }
@@ -321,9 +325,48 @@ int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *
     if (error >= 0 && more >= 0 && commit.changes.growth < 0)
         error = floor_commit_prune(node, &commit);
     *place = kept.place;
-    issued_clear(&copies.issued);
+    if (more <= 0)
+        spent_forget_copies(node);
     kept_event_clear(&kept);
     floor_commit_clear(&commit);
+    return error < 0 ? error : more;
+}
+
+int raise_apply_lists(struct gossip_node *node)
+{
+    struct kept_event kept = {0};
+    bool has_copy = node->floor.listed.seq > 0;
+    struct raise raise;
+    int more = 1;
+    int error = GOSSIP_OK;
+
+    if (node->floor.has_applied_lists || !node->floor.exists)
+        return 0;
+    if (has_copy)
+        place_make("", node->authors.ids[node->floor.listed.author], node->floor.listed.seq,
+                   &kept.place);
+    raise_begin(node, &raise);
+    while (error >= 0 && !raise_is_full(&raise) &&
+           (more = kept_next(kept_of(node), "", &kept)) > 0) {
+        struct copy_list list;
+        bool is_list = copy_list_read(&kept.excerpt.frame, &list);
+
+        raise.read_size += LOOKUP_BYTES + kept.bytes.size;
+        if (is_list && has_copy)
+            error = remove_listed(node, &raise, kept.excerpt.author, &list);
+        has_copy = !is_list;
+    }
+    if (error >= 0 && more >= 0 && raise.count > 0)
+        error = floor_commit_prune(node, &raise.commit);
+    if (error >= 0 && more >= 0) {
+        if (more > 0)
+            node->floor.listed = (struct gossip_dot){
+                authors_find(&node->authors, kept.excerpt.author), kept.excerpt.seq};
+        node->floor.has_applied_lists = more == 0 || node->floor.listed.author == NO_AUTHOR;
+        more = more > 0 || raise.count > 0;
+    }
+    kept_event_clear(&kept);
+    raise_clear(&raise);
     return error < 0 ? error : more;
 }
 

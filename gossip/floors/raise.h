@@ -37,6 +37,10 @@ bool raise_is_full(const struct raise *raise);
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);
 
+/* Removes some copies that came with a floor or from an earlier version, and that a list names.
+ * Returns 0 once there is no such work. */
+int raise_apply_lists(struct gossip_node *node);
+
 /* For a store without room: removes some contested values that nobody needs (spent.h); and if
  * asked, those of deleted keys, before the floor has reached their deletes. Goes on after *place.
  * Returns 1 if more are left to look at. */

@@ -8,8 +8,8 @@
 #include "gossip/members/standing.h"
 
 enum {
-    STRIDE = 64,              /* Events that are read in one go. */
-    WEIGHT_AT_ONCE = 4 << 20, /* Each call reads all lists again, so it does more than a slice. */
+    STRIDE = 64, /* Events that are read in one go. */
+    WEIGHT_AT_ONCE = 512 << 10,
 };
 
 bool spent_is_abandoned(const struct gossip_node *node, const struct author *author, uint64_t seq)
@@ -47,18 +47,37 @@ bool spent_may_pass(const struct gossip_node *node, const struct author *author,
            (author_is_contested(author, author->stored.floor) && is_copied(author));
 }
 
-int spent_is_kept_in_vain(struct gossip_node *node, const struct author *author,
-                          const struct excerpt *kept, struct spent_copies *copies)
+/* Makes author->copied.issued current. */
+static int find_copies(struct gossip_node *node, struct author *author)
 {
+    uint64_t version = 1 + node->floor.copies_passed + node->stats.contested;
     int error = GOSSIP_OK;
+
+    if (author->copied.version != version)
+        error = issued_find_kept(node, author->stored.key, &author->copied.issued);
+    author->copied.version = error < 0 ? 0 : version;
+    return error;
+}
+
+void spent_forget_copies(struct gossip_node *node)
+{
+    for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
+        issued_clear(&author->copied.issued);
+        author->copied.version = 0;
+    }
+}
+
+int spent_is_kept_in_vain(struct gossip_node *node, struct author *author,
+                          const struct excerpt *kept)
+{
+    int error;
 
     if (spent_is_abandoned(node, author, kept->seq))
         return 1;
-    if (copies->key != author->stored.key)
-        error = issued_find_kept(node, author->stored.key, &copies->issued);
-    copies->key = author->stored.key;
-    return error < 0 ? error
-                     : issued_has(&copies->issued, issued_original(&kept->frame, kept->hash));
+    error = find_copies(node, author);
+    return error < 0
+               ? error
+               : issued_has(&author->copied.issued, issued_original(&kept->frame, kept->hash));
 }
 
 void spent_note_copy(struct gossip_node *node, const uint8_t *original)
@@ -88,7 +107,6 @@ bool spent_has_work(const struct gossip_node *node)
 }
 
 struct search {
-    struct issued issued;
     struct copied copied;
     uint64_t read; /* The weight of all events that it has read. */
 };
@@ -108,7 +126,7 @@ static int look_at(void *context, const struct gossip_record *record)
         return 0;
     search->copied.weight += issued_weight(&frame);
     original = issued_original(&frame, event->hash);
-    if (issued_has(&search->issued, original))
+    if (issued_has(&search->copied.issued, original))
         return 0;
     search->copied.awaits = true;
     memcpy(search->copied.awaited, original, LISTED_HASH_SIZE);
@@ -118,8 +136,8 @@ static int look_at(void *context, const struct gossip_record *record)
 /* Goes backwards, because the last event of a branch is the last to get its copy. */
 static int search_branch(struct gossip_node *node, struct author *author)
 {
+    int error = find_copies(node, author);
     struct search search = {.copied = author->copied};
-    int error = issued_find_kept(node, author->stored.key, &search.issued);
 
     while (error >= 0 && !author->copied.awaits && !is_copied(author) &&
            search.read < WEIGHT_AT_ONCE) {
@@ -135,7 +153,8 @@ static int search_branch(struct gossip_node *node, struct author *author)
         if (error >= 0)
             author->copied = search.copied;
     }
-    issued_clear(&search.issued);
+    if (author->copied.awaits || is_copied(author))
+        spent_forget_copies(node);
     return error;
 }
 

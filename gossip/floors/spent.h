@@ -19,15 +19,11 @@ uint64_t spent_revision(const struct gossip_node *node);
 /* Whether a limit may raise the floor over a contested event. */
 bool spent_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq);
 
-/* The copies of the key that was asked for last. All zero: none. Free it with issued_clear(). */
-struct spent_copies {
-    struct issued issued;
-    const uint8_t *key;
-};
-
-/* Whether a contested event below the floor is abandoned, or has a copy there: 1 or 0. */
-int spent_is_kept_in_vain(struct gossip_node *node, const struct author *author,
-                          const struct excerpt *kept, struct spent_copies *copies);
+/* Whether a contested event below the floor is abandoned, or has a copy there: 1 or 0. It keeps
+ * the hashes of the copies in memory until the second call. */
+int spent_is_kept_in_vain(struct gossip_node *node, struct author *author,
+                          const struct excerpt *kept);
+void spent_forget_copies(struct gossip_node *node);
 
 /* Call this for each copy that goes below the floor. */
 void spent_note_copy(struct gossip_node *node, const uint8_t *original);

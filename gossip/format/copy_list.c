@@ -43,6 +43,8 @@ bool copy_list_read(const struct frame *frame, struct copy_list *ret_list)
     ret_list->count = read_count(&reader, LISTED_COPIES_MAX);
     for (size_t i = 0; i < ret_list->count; i++) {
         ret_list->copies[i].seq = read_varint(&reader);
+        reader.failed =
+            reader.failed || (i > 0 && ret_list->copies[i].seq <= ret_list->copies[i - 1].seq);
         read_into(&reader, LISTED_HASH_SIZE, ret_list->copies[i].original);
     }
     ret_list->branch_count = read_count(&reader, LISTED_BRANCHES_MAX);

@@ -147,6 +147,7 @@ static int note(struct gossip_node *node, struct issued *issued, struct gossip_d
     }
     if (!copy_list_read(frame, &list))
         return GOSSIP_OK;
+    issued->has_list = true;
     if (is_own && dot.author == node->self)
         node->reissue.unlisted = (struct unlisted){0};
     for (size_t i = 0; i < list.count && error >= 0; i++) {
@@ -165,6 +166,7 @@ int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE
     int result = GOSSIP_OK;
 
     issued->count = 0;
+    issued->has_list = false;
     issued->is_unsorted = true;
     while (node->floor.exists && result >= 0 &&
            (result = kept_next(kept_of(node), "", &kept)) > 0) {

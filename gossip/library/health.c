@@ -101,7 +101,8 @@ static void judge_member(struct gossip_node *node, const struct peer *peer,
     if (health->progress < GOSSIP_PROGRESS_BEHIND)
         return;
     author = authors_get(&node->authors, lack->author);
-    if (holdings_hold(node, peer) == GOSSIP_HOLD_OLD && lack->has < author->stored.floor)
+    if ((holdings_hold(node, peer) == GOSSIP_HOLD_OLD || peer->holdings.misreads_floor) &&
+        lack->has < author->stored.floor)
         health->progress = GOSSIP_PROGRESS_TOO_OLD;
     else if (author->stored.number == node->self && budget_is_outrun(node))
         health->progress = GOSSIP_PROGRESS_BUDGET;

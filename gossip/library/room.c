@@ -321,18 +321,24 @@ static void lose_patience(struct gossip *gossip, const struct gossip_usage *usag
         want_more(gossip, usage->usable / 4);
 }
 
-/* Goes through the kept values once after each cut, floor or end of a member, if some of them may
- * be abandoned. Returns 1 if it has done a part of that. */
+/* Goes through the kept values, if some may be contested: once after each cut, floor or end of a
+ * member, and when copies have stopped coming. Returns 1 if it has done a part of that. */
 static int purge(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
     struct room *room = &gossip->room;
     const struct author *author = node->authors.cut;
-    uint64_t revision = values_revision(gossip) + spent_revision(node);
+    uint64_t revision;
     int more;
 
+    if (room->copies != node->floor.copies_passed)
+        room->copies_ms = node->now_ms + MINUTE_MS;
+    room->copies = node->floor.copies_passed;
+    if (room->copies_ms <= node->now_ms)
+        room->copies_settled = room->copies;
+    revision = values_revision(gossip) + spent_revision(node) + room->copies_settled;
     while (author != NULL &&
-           !spent_is_abandoned(node, author, author->stored.floor + (node->floor.marks.taken > 0)))
+           !author_is_contested(author, author->stored.floor + (node->floor.marks.taken > 0)))
         author = author->next_cut;
     if (author == NULL || !node->floor.exists || floor_is_taking(&node->floor) ||
         floor_is_patched(&node->floor) || (!room->is_purging && room->purged_at == revision))

@@ -59,9 +59,12 @@ struct room {
     bool is_dropping; /* See raise_drop_kept(). */
     struct place dropped;
     uint64_t dropped_at; /* The last delivery when that last began. */
-    bool is_purging;     /* The same for values that are abandoned, */
+    bool is_purging;     /* The same for contested values, */
     struct place purged;
-    uint64_t purged_at; /* and the revision when that last began. */
+    uint64_t purged_at;      /* and the revision when that last began. */
+    uint64_t copies;         /* floor.copies_passed at the last look, */
+    uint64_t copies_ms;      /* when that will have stood still for a while, */
+    uint64_t copies_settled; /* and what it was when it last had. */
 };
 
 /* Call this before the node's start is saved. INVALID if the store cannot keep store_max. */

@@ -75,6 +75,11 @@ void holdings_note_old(struct peer *peer, bool is_first)
         peer->holdings.version = GOSSIP_VERSION_NUMBER(0, 1, 0);
 }
 
+void holdings_note_misreading(struct peer *peer)
+{
+    peer->holdings.misreads_floor = true;
+}
+
 void holdings_note_receipt(struct peer *peer, uint64_t flags, uint64_t revision, uint64_t cuts)
 {
     struct holdings *holdings = &peer->holdings;

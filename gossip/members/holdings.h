@@ -25,6 +25,9 @@ void holdings_note_list(struct peer *peer);
 /* peer's version knows no receipts. With is_first, it is 0.1.0. */
 void holdings_note_old(struct peer *peer, bool is_first);
 
+/* peer's version would misread our floor, and gets none. */
+void holdings_note_misreading(struct peer *peer);
+
 /* Notes the head of a receipt. flags has the version too. */
 void holdings_note_receipt(struct peer *peer, uint64_t flags, uint64_t revision, uint64_t cuts);
 

@@ -9,6 +9,7 @@
 #include "gossip/format/copy_list.h"
 #include "gossip/format/event.h"
 #include "gossip/gossip.h"
+#include "gossip/state/authors.h"
 #include "gossip/state/runs.h"
 
 #include <stddef.h>
@@ -74,14 +75,6 @@ static inline bool known_branch_is_same(const struct known_branch *a, const stru
 {
     return a->author == b->author && memcmp(a->first_hash, b->first_hash, GOSSIP_HASH_SIZE) == 0;
 }
-
-/* The hashes of originals that were written again. All zero: none. */
-struct issued {
-    uint8_t (*hashes)[LISTED_HASH_SIZE];
-    size_t count;
-    size_t capacity;
-    bool is_unsorted; /* Only while it is filled. */
-};
 
 /* The own copies since the last list. */
 struct unlisted {

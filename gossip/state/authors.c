@@ -15,6 +15,7 @@ void authors_clear(struct authors *authors)
         assert(authors->items[i]->held_first == NULL);
         mentions_clear(authors->items[i]);
         free(authors->items[i]->proof);
+        free(authors->items[i]->copied.issued.hashes);
         free(authors->items[i]->refused_branch);
         free(authors->items[i]->tail_witness);
         free(authors->items[i]->stored_witness);

@@ -33,6 +33,15 @@ struct base {
     bool is_first_epoch;
 };
 
+/* The hashes of originals that were written again. All zero: none. */
+struct issued {
+    uint8_t (*hashes)[LISTED_HASH_SIZE];
+    size_t count;
+    size_t capacity;
+    bool has_list;
+    bool is_unsorted; /* Only while it is filled. */
+};
+
 /* How far the stored events behind an author's fork have copies below the floor: spent.c. */
 struct copied {
     uint64_t from;   /* All from this seq on have them; 0: not known. */
@@ -40,6 +49,8 @@ struct copied {
     uint64_t last_delivery;
     bool awaits; /* The search goes on when the floor passes a copy of this original: */
     uint8_t awaited[LISTED_HASH_SIZE];
+    struct issued issued; /* Of its key, only while a search goes on. */
+    uint64_t version;     /* Of that; 0: it is not filled. */
 };
 
 /* Below, "it" is this author.

@@ -68,10 +68,13 @@ enum floor_reason {
 struct floor {
     struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
     struct floor_marks marks;
-    bool exists;           /* The node keeps events, and some author's floor is above 0. */
-    uint32_t swept;        /* The authors before this one have no litter. */
-    size_t twins;          /* So many references are in the table too. */
-    struct repack *repack; /* repack.c; NULL: it has no work. */
+    bool exists;              /* The node keeps events, and some author's floor is above 0. */
+    uint32_t swept;           /* The authors before this one have no litter. */
+    size_t twins;             /* So many references are in the table too. */
+    struct repack *repack;    /* repack.c; NULL: it has no work. */
+    struct gossip_dot listed; /* How far raise_apply_lists() has come. */
+    bool has_applied_lists;
+    uint64_t copies_passed; /* Copies and lists that have gone below the floor in this run. */
     enum floor_stage stage;
     uint64_t still_ms; /* A peer needs our floor: it must not move before then. prune.c. */
 };
@@ -145,10 +148,11 @@ struct holdings {
     struct gossip_vclock clock;
     bool has_receipt; /* The next three are known. */
     unsigned flags;
-    uint64_t revision; /* Changes when it may have got values without their events. */
-    uint64_t cuts;     /* A sum over the cuts that it knows. */
-    uint32_t version;  /* As in struct gossip_member. */
-    bool seems_old;    /* Its version knows no receipts. */
+    uint64_t revision;   /* Changes when it may have got values without their events. */
+    uint64_t cuts;       /* A sum over the cuts that it knows. */
+    uint32_t version;    /* As in struct gossip_member. */
+    bool seems_old;      /* Its version knows no receipts. */
+    bool misreads_floor; /* Its version does not know the lists of its own copies. */
 
     /* It holds another event under this dot; seq 0: we know of none. */
     struct gossip_dot differs;

@@ -7,6 +7,8 @@
 #include "gossip/floors/give.h"
 #include "gossip/floors/prune.h"
 #include "gossip/history/departure.h"
+#include "gossip/history/issued.h"
+#include "gossip/members/holdings.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
@@ -294,6 +296,27 @@ static int send_chunk(struct gossip_node *node, const struct offered_page *offer
                           (struct wire_bytes){bytes, message.size});
 }
 
+/* A snapshot can bring a version before 0.4.0 back. It would not find its copies in their lists,
+ * and would write them again, with old values. Returns 1 or 0. */
+static int would_copy_again(struct gossip_node *node, struct peer *peer)
+{
+    struct issued issued = {0};
+    int error;
+
+    if (peer->holdings.version != 0 ? peer->holdings.version >= GOSSIP_VERSION_NUMBER(0, 4, 0)
+                                    : peer->searches)
+        return 0;
+    if (!peer->holdings.misreads_floor && node->authors.cut != NULL) {
+        error = issued_find_kept(node, peer->certificate.key, &issued);
+        if (issued.has_list)
+            holdings_note_misreading(peer);
+        issued_clear(&issued);
+        if (error < 0)
+            return error;
+    }
+    return peer->holdings.misreads_floor;
+}
+
 enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct reader message,
                                  int *ret_error)
 {
@@ -316,6 +339,11 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     offered = place_for(node, peer);
     if (offered->page.size == 0 || offered->peer != peer || offered->request != request) {
+        int is_unfit =
+            query.kind == QUERY_AUTHORS ? would_copy_again(node, node->peers.items[peer]) : 0;
+
+        if (is_unfit != 0)
+            return is_unfit < 0 ? no_room(is_unfit, ret_error) : GOSSIP_DATAGRAM_REFUSED;
         free(offered->page.data);
         *offered = (struct offered_page){.peer = peer, .request = request};
         *ret_error = write_page(node, &query, offered);

@@ -663,11 +663,20 @@ static void test_copy_list_bounds(void **state)
     struct copy_list read;
 
     (void)state;
-    for (uint8_t more = 0; more <= 1; more++) {
-        write_varint(&(struct writer){.data = list, .capacity = 2}, LISTED_COPIES_MAX + more);
+    for (size_t why = 0; why < 3; why++) { /* It is right; too long; or names a copy twice. */
+        struct writer writer = {.data = list, .capacity = sizeof(list)};
+        size_t count = LISTED_COPIES_MAX + (why == 1);
+
+        write_varint(&writer, count);
+        for (size_t i = 0; i < count; i++) {
+            write_varint(&writer, why == 2 && i == 5 ? 4 : i);
+            write_bytes(&writer, (uint8_t[LISTED_HASH_SIZE]){0}, LISTED_HASH_SIZE);
+        }
+        write_varint(&writer, 0);
         list_fields_write(fields, list, sizeof(list));
-        assert_int_equal(copy_list_read(&frame, &read), !more);
+        assert_int_equal(copy_list_read(&frame, &read), why == 0);
     }
+    memset(list, 0, sizeof(list));
     for (uint8_t more = 0; more <= 1; more++) {
         list[0] = 0;
         list[1] = LISTED_BRANCHES_MAX + more;

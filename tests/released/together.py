@@ -456,30 +456,38 @@ class RetentionTest(TogetherFixture):
         self.assertGreater(a.lines("prune", "--keep", "3", "--timeout", "50s")[0]["pruned"], 590)
         self.assert_same_answers(a, self.member("late", RELEASE, a, options=options))
 
+    def mend_and_prune(self, owner, holder):
+        """This version mends a fork of 300 events. Also returns the owner's files with that branch."""
+        options = ["--period", "50"]
+        a = self.member("a", owner, options=options)
+        b = self.member("b", holder, a, options=options)
+        a.publish("common")
+        self.assert_agree([a, b], {"a": 1})
+        a.stop()
+        before = self.tree(a.directory)
+        a.start(b, options=options)
+        a.publish_many(300)
+        self.assert_agree([a, b], {"a": 301})
+        a.stop()
+        b.stop()
+        files = self.tree(a.directory)
+        set_back(a.directory, before)
+        a.command = GOSSIP
+        a.start(options=[*options, "--alone-after", "1ms"])
+        a.publish("another branch")
+        b.start(a, options=options)
+        wait_until(lambda: len(b.lines("log")) == 302, "b has the copies, and shows no list")
+        wait_until(lambda: a.clock() == b.clock(), "both have the same clock")
+        for member in a, b:
+            member.run("prune", "--older-than", "0s", "--timeout", "50s")
+        return a, b, files
+
     @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
     def test_list_of_copies(self):
         """The release keeps its branch for ever. The owner gets its list back from that node, and copies nothing twice."""
         options = ["--period", "50"]
-        a = self.member("a", GOSSIP, options=options)
-        old = self.member("old", RELEASE, a, options=options)
-        a.publish("common")
-        self.assert_agree([a, old], {"a": 1})
-        a.stop()
-        files = self.tree(a.directory)
-        a.start(old, options=options)
-        a.publish_many(300)
-        self.assert_agree([a, old], {"a": 301})
-        a.stop()
-        old.stop()
-        set_back(a.directory, files)
-        a.start(options=[*options, "--alone-after", "1ms"])
-        a.publish("another branch")
-        old.start(a, options=options)
-        wait_until(lambda: len(old.lines("log")) == 302, "old has the copies, and shows no list")
-        wait_until(lambda: a.clock() == old.clock(), "both have the same clock")
+        a, old, files = self.mend_and_prune(GOSSIP, RELEASE)
         clock = a.clock()
-        for member in a, old:
-            member.run("prune", "--older-than", "0s", "--timeout", "50s")
         self.assertLess(a.lines("status")[0]["floor"]["kept"], 20)
         late = self.member("late", RELEASE, a, options=options)
         wait_until(lambda: late.clock() == clock, "late has taken a floor")
@@ -491,6 +499,28 @@ class RetentionTest(TogetherFixture):
         a.run("wait", "in-step")
         a.run("wait", "received", a.publish("after the floor"))
         self.assertEqual([event["data"] for event in a.lines("log")], ["after the floor"])
+        a.run("remove", "late")
+        a.run("prune", "--older-than", "0s", "--timeout", "50s")
+        self.assertLess(a.lines("status")[0]["floor"]["kept"], 20, "the copies that came with the floor are gone")
+
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    def test_owner_returns_as_release(self):
+        """A snapshot brings the owner's old version back, which reads no lists. It gets its floor after an upgrade."""
+        options = ["--period", "50"]
+        a, b, files = self.mend_and_prune(RELEASE, GOSSIP)
+        clock = b.clock()
+        a.stop()
+        put_back(a.directory, files)
+        a.command = RELEASE
+        a.start(b, options=options)
+        wait_until(lambda: "too-old" in b.run("peers"), "b says that a needs an upgrade")
+        self.assertEqual(b.clock(), clock)
+        a.stop()
+        a.command = GOSSIP
+        a.start(b, options=options)
+        a.run("wait", "in-step")
+        a.run("wait", "received", a.publish("after the floor"))
+        self.assertEqual([event["data"] for event in b.lines("log")], ["after the floor"])
 
     @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
     def test_floor_of_release(self):

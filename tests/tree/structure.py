@@ -147,6 +147,7 @@ FIELD_OWNERS = {
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],
     "floors/prune": ["floor.still_ms"],
+    "floors/raise": ["floor.listed", "floor.has_applied_lists", "floor.copies_passed"],
     "floors/take": ["floor.stage"],
     "sync/amnesia": ["amnesia", "reboot.noted", "reboot.was_running", "since_start.was_set_back"],
     "sync/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp"],
