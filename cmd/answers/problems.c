@@ -21,12 +21,14 @@ static const struct {
     [PROBLEM_SET_BACK] = {"set-back",
                           "the store was set back, and the node has not caught up yet; the next "
                           "event opens a new epoch"},
-    [PROBLEM_EVICTED] = {"evicted",
-                         "the cluster has evicted this node; ask whoever looks after the cluster. "
-                         "If it was only removed, stop it, and run `gossip join` with its --dir"},
+    [PROBLEM_EVICTED] =
+        {"evicted",
+         "the cluster has evicted or removed this node; ask whoever looks after the cluster. "
+         "If it was only removed, stop it, and run `gossip join` with its --dir"},
     [PROBLEM_ALONE] =
         {"alone",
-         "there should be other nodes, and none of them answers; look at `gossip peers`; if "
+         "there should be other nodes, and none of them answers; start one, check the network, and "
+         "look at `gossip peers`; if "
          "`gossip members` at another node shows this one as left, `gossip remove` it there; if a "
          "restore there has undone `gossip renew cluster`, repeat that"},
     [PROBLEM_HELD] = {"held",
@@ -46,7 +48,8 @@ static const struct {
         {"no-values",
          "the node is fetching its values; `gossip wait caught-up` waits for that. A new node "
          "needs a member that has them all: start one, name one in --join, or `gossip remove` "
-         "those that are gone. If this lasts, look at `gossip status`"},
+         "those that are gone. If none is left, start it without --join. If this lasts, look at "
+         "`gossip status`"},
     [PROBLEM_STUCK] = {"stuck",
                        "a member has events that do not arrive here; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",

@@ -77,6 +77,11 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
     memcpy(now.author, id, GOSSIP_ID_SIZE);
     if (now.seq > have || memcmp(holdings->ours.author, id, GOSSIP_ID_SIZE) == 0)
         follow(node, &holdings->ours, is_ours_open(node, &holdings->ours), &now);
+    /* A node without room asks for nothing. */
+    if (node->space.is_read_only) {
+        holdings->ours.moved_ms = node->now_ms;
+        holdings->ours.seen = 0;
+    }
     now.seq = is_cut ? 0 : have;
     now.has = has;
     if (now.seq > has || memcmp(holdings->theirs.author, id, GOSSIP_ID_SIZE) == 0)

@@ -278,14 +278,17 @@ static bool has_replaced(const struct gossip_node *node, const void *context,
 }
 
 /* The copy's context names our branch by its numbers. Once the floor is taken, these mean the other
- * branch. Returns an enum beside_fit. */
+ * branch. Its values must be named, so they take the places of events that are replaced already.
+ * Returns an enum beside_fit. */
 static int spare_other_branch(struct gossip_node *node, const char *key, struct beside *beside)
 {
     struct kept_event value = {0};
+    struct siblings siblings = {0};
+    size_t spare = beside->count; /* The siblings come first. */
     bool fits = true;
-    int found = 0;
+    int found = siblings_find(node, key, &node->have, &siblings);
 
-    while (fits && (found = kept_next(kept_taken(node), key, &value)) > 0) {
+    while (found >= 0 && fits && (found = kept_next(kept_taken(node), key, &value)) > 0) {
         uint32_t number = authors_find(&node->authors, value.excerpt.author);
         uint64_t diverged = number == NO_AUTHOR ? 0 : node->authors.items[number]->diverged;
 
@@ -293,10 +296,12 @@ static int spare_other_branch(struct gossip_node *node, const char *key, struct 
             !gossip_vclock_covers_dot(&node->have, number, value.excerpt.seq) ||
             beside_names(beside, value.excerpt.hash))
             continue;
-        fits = beside->count < GOSSIP_BESIDE_MAX;
+        fits = beside->count < GOSSIP_BESIDE_MAX || spare > siblings.count;
         if (fits)
-            memcpy(beside->hashes[beside->count++], value.excerpt.hash, BESIDE_HASH_SIZE);
+            memcpy(beside->hashes[beside->count < GOSSIP_BESIDE_MAX ? beside->count++ : --spare],
+                   value.excerpt.hash, BESIDE_HASH_SIZE);
     }
+    siblings_clear(&siblings);
     kept_event_clear(&value);
     if (found < 0)
         return found;

@@ -63,6 +63,13 @@ static uint64_t silent_ms(const struct gossip_node *node)
     return node->reissue.learn_ms - LEARN_MS + (patience < LEARN_MS ? patience : LEARN_MS);
 }
 
+/* A restore that the files show causes no fork. So the fork is older, and the lost store may have
+ * mended it. Members that hold those copies may be starting too. */
+static uint64_t restored_ms(const struct gossip_node *node)
+{
+    return node->lasting.start.was_set_back ? node->lasting.start.ms + GOSSIP_ALONE_MS : 0;
+}
+
 /* A put or delete waits for the events that it had seen, so that its copy replaces them. They may
  * be lost, so it waits at most LEARN_MS. */
 static bool waits_for_past(const struct gossip_node *node, const struct original *original)
@@ -107,7 +114,9 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
         bool is_alive = peer->state == GOSSIP_PEER_ALIVE;
-        uint64_t peer_until_ms = is_alive ? reissue->learn_ms : silent_ms(node);
+        uint64_t peer_until_ms =
+            is_alive ? reissue->learn_ms
+                     : most(silent_ms(node), reissue->has_diverged ? 0 : restored_ms(node));
 
         if (peer->end != NULL || (peer->has_left && !is_alive))
             continue; /* Nobody talks to it any more. */

@@ -291,8 +291,10 @@ struct peer {
     struct absence absence;
     struct reported reported;
     struct reporter reporter;
-    uint64_t audit_ms;    /* Do not compare values with it before then. */
-    uint64_t renewals_ms; /* Do not ask it for renewals before then. */
+    uint64_t audit_ms;          /* Do not compare values with it before then. */
+    uint64_t renewals_ms;       /* When we last asked it for renewals; 0: never. */
+    uint64_t renewals_since_ms; /* Since when we have wanted the same, */
+    uint32_t renewals_known;    /* and known so many. */
     bool has_left;
     uint64_t left_ms;     /* When we learnt that; 0: before this start. */
     bool may_evict;       /* Some certificate gives it the whole right. */

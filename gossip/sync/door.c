@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
@@ -15,7 +16,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/records_first.h"
 
-enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE };
+enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE, ASK_PAUSE_MAX_MS = 120000 };
 
 enum gossip_verdict door_open(struct gossip_node *node, enum datagram_kind kind,
                               const struct gossip_datagram *datagram, struct greeting *ret_greeting,
@@ -312,12 +313,21 @@ int door_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
     uint32_t wanted = renewals_wanted(node);
+    uint64_t pause_ms;
     uint8_t message[4];
 
+    if (wanted == 0 || peer->renewals_known != node->keyring.count ||
+        node->keyring.missed_generation != 0) {
+        peer->renewals_known = (uint32_t)node->keyring.count;
+        peer->renewals_since_ms = node->now_ms;
+    }
+    /* A restore may have lost a secret for good. So the pause grows with the wait. */
+    pause_ms = most(node->options.period_ms,
+                    least((node->now_ms - peer->renewals_since_ms) / 4, ASK_PAUSE_MAX_MS));
     if (wanted == 0 || node->space.is_read_only || peer->state != GOSSIP_PEER_ALIVE ||
-        peer->renewals_ms > node->now_ms)
+        (peer->renewals_ms != 0 && node->now_ms - peer->renewals_ms < pause_ms))
         return GOSSIP_OK;
-    peer->renewals_ms = node->now_ms + node->options.period_ms;
+    peer->renewals_ms = node->now_ms;
     node->keyring.missed_generation = 0;
     put_fixed(message, wanted, sizeof(message));
     return node_send(node, number, MESSAGE_RENEWALS_ASK, message, sizeof(message));

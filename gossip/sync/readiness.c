@@ -159,6 +159,14 @@ static bool awaits_mending(const struct gossip_node *node, const struct peer *pe
     return holdings_differ(node, peer) && node->now_ms - peer->holdings.differs_ms < limit_ms;
 }
 
+/* A link that loses exchanges may also lose each pull for a while, and then the peer is not to
+ * blame. */
+static bool may_be_unlucky(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->answers + peer_has_open_exchange(peer) < peer->exchanges &&
+           node->now_ms - peer->holdings.ours.moved_ms < 5 * (uint64_t)PATIENCE_MS;
+}
+
 static bool is_bringing(const struct gossip_node *node, const struct peer *peer)
 {
     enum gossip_progress progress = lacks_judge_ours(node, peer);
@@ -245,7 +253,8 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
         tally->reached++;
         tally->has_source |= peer->stage == FILL_DONE && is_believed(node, peer, tally);
     } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK &&
-               !has_shown_floor(node, peer) && !awaits_mending(node, peer)) {
+               !has_shown_floor(node, peer) && !awaits_mending(node, peer) &&
+               (holdings_differ(node, peer) || !may_be_unlucky(node, peer))) {
         tally->stuck++;
         if (holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED)
             tally->forked += count_side(node, peer);
@@ -357,7 +366,7 @@ static void judge(struct gossip_node *node, const struct tally *tally)
     if (own->stage != FILL_DONE)
         own->supply = is_alone ? SUPPLY_SO_FAR : SUPPLY_LACKING;
     else if (tally->reached > 0 && tally->awaited == 0 && is_serving &&
-             (is_late || tally->reached == tally->members))
+             ((is_late && tally->has_source) || tally->reached == tally->members))
         own->supply = SUPPLY_SETTLED;
     else if (tally->reached > 0 || is_late || is_alone ||
              (tally->members == 0 && start_is_over(&node->amnesia)))

@@ -100,10 +100,27 @@ static bool has_bit(const uint8_t *bits, size_t size, size_t bit)
     return bit / 8 < size && (bits[bit / 8] >> bit % 8 & 1) != 0;
 }
 
+/* How often every node that does not hear a member asks about it, at least. */
+static uint64_t member_round_ms(const struct gossip_node *node, const struct peer *member)
+{
+    uint64_t limit_ms =
+        least(node->options.absent_ms, absence_limit_ms(node, &member->certificate));
+
+    return most(least(ROUND_MS, limit_ms / 4), node->options.period_ms);
+}
+
+/* On a long way, word of a living member can be late. So rounds go on a little past the limit. */
+static bool is_in_rounds(const struct gossip_node *node, const struct peer *member)
+{
+    return holdings_takes_part(member) &&
+           absence_ms(node, member) <
+               absence_limit_ms(node, &member->certificate) + 4 * member_round_ms(node, member);
+}
+
 static bool is_unheard(const struct gossip_node *node, const struct peer *member, enum scope scope)
 {
     return member->state != GOSSIP_PEER_ALIVE &&
-           (scope == SCOPE_ALL ? holdings_takes_part(member) : holdings_is_present(node, member));
+           (scope == SCOPE_ALL ? holdings_takes_part(member) : is_in_rounds(node, member));
 }
 
 static bool is_in_doubt(const struct gossip_node *node, const struct peer *member)
@@ -125,15 +142,6 @@ static bool any_member(const struct gossip_node *node, enum scope scope, bool is
             return true;
     }
     return false;
-}
-
-/* How often every node that does not hear a member asks about it, at least. */
-static uint64_t member_round_ms(const struct gossip_node *node, const struct peer *member)
-{
-    uint64_t limit_ms =
-        least(node->options.absent_ms, absence_limit_ms(node, &member->certificate));
-
-    return most(least(ROUND_MS, limit_ms / 4), node->options.period_ms);
 }
 
 /* The time between two rounds. A member must not seem absent for lack of a question. */
@@ -476,12 +484,16 @@ struct asked {
     uint64_t seqs[AUTHORS_MAX];
 };
 
-static uint64_t lack_of(const struct peer *member, const struct asked *asked, size_t index)
+/* Below our floor we have compared no hash, and the member may have another branch. */
+static uint64_t lack_of(const struct gossip_node *node, const struct peer *member,
+                        const struct asked *asked, size_t index)
 {
-    uint64_t has = asked->authors[index] == NO_AUTHOR
-                       ? 0
-                       : gossip_vclock_get(&member->holdings.clock, asked->authors[index]);
+    uint32_t author = asked->authors[index];
+    uint64_t has = author == NO_AUTHOR ? 0 : gossip_vclock_get(&member->holdings.clock, author);
 
+    if (has > 0 && has < least(node->authors.items[author]->stored.floor,
+                               author_have(node->authors.items[author])))
+        has = 0;
     return asked->seqs[index] - least(has, asked->seqs[index]);
 }
 
@@ -540,7 +552,7 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
                                  ? OLDEST
                                  : member->holdings.version);
     for (size_t i = 0; i < asked->count && (flags & HAS_LACKS); i++)
-        write_varint(report, lack_of(member, asked, i));
+        write_varint(report, lack_of(node, member, asked, i));
 }
 
 /* Finds out more for the next question, which comes soon if the asker waits. */

@@ -84,6 +84,12 @@ static void retire_if_left(struct world *world, unsigned node)
         world_retire(world, node);
 }
 
+/* Nobody can remove a renewed key that no other node has seen. */
+static bool has_unknown_key(struct world *world, unsigned node)
+{
+    return world_identity(world, node)->has_former && !checker_is_known(world_checker(world), node);
+}
+
 static void perform(struct campaign *campaign, const struct action *action)
 {
     struct world *world = campaign->world;
@@ -207,7 +213,7 @@ static void perform(struct campaign *campaign, const struct action *action)
         world_retire(world, node);
         break;
     case ACTION_REMOVE:
-        world_remove(world, node, action->other, true);
+        world_remove(world, node, action->other, !has_unknown_key(world, node));
         break;
     case ACTION_WRONG:
         campaign->wrongs = action->wrongs;
@@ -472,8 +478,10 @@ static void require_quiet(struct campaign *campaign)
     operator_repeat(campaign);       /* all nodes can now be told of all evictions. */
     do
         settle(campaign, SETTLE_MS + nodes * SETTLE_NODE_MS);
-    while ((campaign->plan->is_joint || campaign->plan->options.store_max > 0) &&
-           world_is_sound(campaign->world) && operator_take_step(campaign));
+    while (world_is_sound(campaign->world) &&
+           (campaign->plan->is_joint || campaign->plan->options.store_max > 0 ||
+            !return_is_ready(campaign->world)) &&
+           operator_take_step(campaign));
     traffic_require_idle(campaign);
     if (campaign->plan->is_joint && !campaign->is_apart)
         require_agreement(campaign); /* Also of those that a step has brought back. */

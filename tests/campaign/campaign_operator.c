@@ -12,6 +12,7 @@
 #include "gossip/library/host.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
+#include "tests/campaign/rogue_state.h"
 
 static void configure(struct campaign *campaign, unsigned node, bool joins)
 {
@@ -243,6 +244,44 @@ static bool join_again(struct campaign *campaign, unsigned node)
     return true;
 }
 
+/* The only members that had all values are gone for good. So is a rogue that has fallen silent. */
+static bool remove_gone(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    bool is_any = false;
+
+    if (!is_advised(world, node, "`gossip remove` those that are gone"))
+        return false;
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world_is_retired(world, i) && world_remove(world, i, node, false))
+            is_any = campaign->nodes[i].is_out = true;
+    }
+    if (!is_any && world->rogue != NULL && campaign->wrongs.kinds == 0 &&
+        gossip_remove(world_gossip(world, node), world->rogue->identity->key, 1,
+                      world_newest_key(world)) >= 0) {
+        world_note_expired(&world->nodes[node]);
+        return true;
+    }
+    return is_any;
+}
+
+/* The members that a new node was to join went before it met them. */
+static bool join_nobody(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world_takes_part(world, i) && !is_advised(world, i, "start it without --join"))
+            return false;
+    }
+    if (campaign->plan->is_joint || world->nodes[node].joins_nobody)
+        return false;
+    world->nodes[node].joins_nobody = true;
+    world_stop(world, node);
+    world_start(world, node);
+    return true;
+}
+
 static const struct {
     const char *name;
     bool (*take)(struct campaign *campaign, unsigned node);
@@ -253,6 +292,8 @@ static const struct {
     [STEP_REMOVE_LEFT] = {"remove who has left", remove_left},
     [STEP_RENEW_AGAIN] = {"renew again", renew_again},
     [STEP_JOIN_AGAIN] = {"join again", join_again},
+    [STEP_REMOVE_GONE] = {"remove who is gone", remove_gone},
+    [STEP_JOIN_NOBODY] = {"start without --join", join_nobody},
     [STEP_EVICT_LIAR] = {"evict a limited liar", limits_evict_liar},
     [STEP_TAKE_FLOOR] = {"take a limited floor", limits_take_floor},
     [STEP_CHOOSE_SIDE] = {"choose a side", NULL},

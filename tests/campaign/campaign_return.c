@@ -23,6 +23,17 @@ void return_require_told(struct world *world)
     }
 }
 
+bool return_is_ready(struct world *world)
+{
+    struct text reason = {0};
+    bool is_ready = true;
+
+    for (unsigned i = 0; i < world_nodes(world) && is_ready; i++)
+        is_ready = !world_takes_part(world, i) || world_is_ready(world, i, &reason);
+    text_clear(&reason);
+    return is_ready;
+}
+
 /* Returns what is wrong with a node that is up; NULL: nothing. */
 static const char *find_fault(struct campaign *campaign, unsigned node, struct text *ret_reason)
 {

@@ -75,6 +75,7 @@ bool limits_evict_liar(struct campaign *campaign, unsigned node);
 bool limits_take_floor(struct campaign *campaign, unsigned node);
 
 /* campaign_return.c, I14: the nodes agree and are quiet. */
+bool return_is_ready(struct world *world); /* Whether all members are. */
 void return_require(struct campaign *campaign);
 
 /* Whether a member knows that node has left. Then the node must know it too. */

@@ -82,7 +82,11 @@ static void draw_received_by(struct drawing *drawing)
 
 static void draw_rate(struct drawing *drawing)
 {
-    drawing->plan->options.rate_max = between(drawing, GOSSIP_RATE_LEAST, 50000);
+    struct plan *plan = drawing->plan;
+
+    plan->options.rate_max = between(drawing, GOSSIP_RATE_LEAST, 50000);
+    /* A hub sends each node the events of each other one. */
+    plan->options.rate_max *= most(1, plan->options.nodes * plan->options.nodes / 256);
 }
 
 static void draw_restorable(struct drawing *drawing)

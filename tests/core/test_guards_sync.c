@@ -9,6 +9,9 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/revocations.h"
 #include "gossip/publish/publish.h"
+#include "gossip/members/lacks.h"
+#include "gossip/members/renewals.h"
+#include "gossip/sync/door.h"
 #include "gossip/sync/addresses.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
@@ -1097,6 +1100,7 @@ GUARD(neighbour_reports_only_what_it_knows)
         TAKES_NO_FLOORS,
         NO_CLOCK,
         LACKS_ONE,
+        BELOW_FLOOR, /* n2 could compare no hash there. */
         HEARD,
         SILENT = HEARD,
         NEVER_HEARD,
@@ -1115,10 +1119,14 @@ GUARD(neighbour_reports_only_what_it_knows)
         carry(n1, n2, MESSAGE_PART);
         OK(holdings_note_all(n1, peer_of(n1, n2)));
         put(n1, NULL);
+        if (why == BELOW_FLOOR) {
+            commit(n2);
+            prune_all_but(n2, 0);
+        }
         member = lose_n3();
         known = peer_of(n2, n3);
         OK(gossip_vclock_set(&known->holdings.clock, author_of(n2, n1)->stored.number,
-                             why == LACKS_ONE ? 2 : 3));
+                             why == LACKS_ONE || why == BELOW_FLOOR ? 2 : 3));
         known->holdings.records -= why == OTHER_RECORDS;
         known->holdings.has_receipt = why != NO_RECEIPT;
         known->holdings.flags &= why == OBSERVER          ? ~(unsigned)RECEIPT_KEEPS_EVENTS
@@ -1147,9 +1155,9 @@ GUARD(neighbour_reports_only_what_it_knows)
                          why < HEARD                             ? 0
                          : why == SILENT || why == TOLD_BY_ASKER ? 1
                                                                  : 2);
-        assert_int_equal(reported_of(n1), why >= HEARD || why == NO_CLOCK ? 0
-                                          : why == LACKS_ONE              ? 2
-                                                                          : 3);
+        assert_int_equal(reported_of(n1), why >= HEARD || why == NO_CLOCK || why == BELOW_FLOOR ? 0
+                                          : why == LACKS_ONE                                    ? 2
+                                                             : 3);
         assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
         if (why >= HEARD)
             continue;
@@ -1163,6 +1171,60 @@ GUARD(neighbour_reports_only_what_it_knows)
         assert_int_equal((member->holdings.flags & RECEIPT_TAKES_FLOORS) != 0,
                          why != NO_RECEIPT && why != TAKES_NO_FLOORS);
     }
+}
+
+GUARD(member_is_asked_about_a_little_past_its_limit)
+{
+    for (int is_late = 0; is_case(is_late, 2); is_late++) {
+        struct peer *member;
+
+        halt(3);
+        member = lose_n3();
+        member->absence.since_ms = n1->now_ms;
+        member->absence.before_ms = n1->options.absent_ms + (is_late ? 5 : 1) * STORY_MINUTE_MS;
+        n1->reports.absent_ms = UINT64_MAX;
+        n1->reports.due_ms = n1->reports.round_ms = n1->now_ms;
+        lose_mail();
+        OK(reports_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_REPORT_ASK), !is_late);
+    }
+}
+
+GUARD(own_full_disk_blames_no_peer)
+{
+    for (int is_full = 0; is_case(is_full, 2); is_full++) {
+        halt(2);
+        put(n2, NULL);
+        n1->space.is_read_only = is_full;
+        for (int i = 0; i < 5; i++) {
+            lose_mail();
+            exchange(n1, n2);
+            pass(n1, STORY_MINUTE_MS);
+            pass(n2, STORY_MINUTE_MS);
+        }
+        assert_int_equal(lacks_judge_ours(n1, peer_of(n1, n2)) == GOSSIP_PROGRESS_STUCK, !is_full);
+        n1->space.is_read_only = false;
+    }
+}
+
+/* No node may have the secret any more, and an idle node must be quiet. */
+GUARD(lost_secret_is_asked_for_less_and_less)
+{
+    const struct gossip_cluster *renewed;
+    size_t asked = 0;
+    int error = GOSSIP_OK;
+
+    halt(2);
+    renewed = make_renewed(world_cluster(halted_world), 1);
+    assert_int_equal(renewals_take(n1, &renewed->renewal, NULL, &error), GOSSIP_DATAGRAM_ACCEPTED);
+    for (unsigned seconds = 0; seconds < 1200; seconds += 2) {
+        lose_mail();
+        OK(door_review(n1, peer_of(n1, n2)->number));
+        assert_true(seconds > 6 || count_sent(n1, n2, MESSAGE_RENEWALS_ASK) == 1);
+        asked += seconds >= 600 ? count_sent(n1, n2, MESSAGE_RENEWALS_ASK) : 0;
+        pass(n1, 2 * STORY_SECOND_MS);
+    }
+    assert_int_equal(asked, 5);
 }
 
 /* n2 passes on what n4 has told it: with its age, the member's boot and its version. */
@@ -2003,6 +2065,9 @@ int main(void)
         GUARD_TEST(answer_to_an_exchange_counts_once),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
         GUARD_TEST(neighbour_reports_only_what_it_knows),
+        GUARD_TEST(member_is_asked_about_a_little_past_its_limit),
+        GUARD_TEST(own_full_disk_blames_no_peer),
+        GUARD_TEST(lost_secret_is_asked_for_less_and_less),
         GUARD_TEST(word_that_is_passed_on_stays_as_old_as_it_is),
         GUARD_TEST(each_report_is_of_the_member_that_was_asked_about),
         GUARD_TEST(members_that_have_left_crowd_nobody_out_of_reports),

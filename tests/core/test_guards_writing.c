@@ -843,6 +843,26 @@ GUARD(copy_waits_for_what_may_have_replaced_it)
     }
 }
 
+/* The store that was lost may have written copies, which only the silent member has. */
+GUARD(restored_owner_waits_longer_for_silent_members)
+{
+    for (int was_set_back = 0; is_case(was_set_back, 2); was_set_back++) {
+        struct chain chain = begin_fetch(2);
+
+        fetch_put(&chain, n1->hlc);
+        peer_of(n1, n2)->shown = SHOWN_ALL;
+        add_member(n1, 1, 0);
+        n1->lasting.start.was_set_back = was_set_back;
+        for (unsigned seconds = 0; seconds <= 6 * 60; seconds += 10) {
+            OK(reissue_time(n1));
+            if (seconds == 2 * 60)
+                assert_int_equal(n1->stats.reissued, !was_set_back);
+            pass(n1, 10 * STORY_SECOND_MS);
+        }
+        assert_int_equal(n1->stats.reissued, 1);
+    }
+}
+
 GUARD(lists_show_what_a_peer_has_more)
 {
     struct peer *peer;
@@ -1091,6 +1111,7 @@ int main(void)
         GUARD_TEST(branch_that_may_have_grown_is_fetched_again),
         GUARD_TEST(peer_that_gives_no_branch_is_asked_again_later),
         GUARD_TEST(copy_waits_for_what_may_have_replaced_it),
+        GUARD_TEST(restored_owner_waits_longer_for_silent_members),
         GUARD_TEST(lists_show_what_a_peer_has_more),
         GUARD_TEST(forgotten_put_stays_in_doubt),
         GUARD_TEST(stored_put_is_replaced_only_by_an_own_write),

@@ -93,8 +93,8 @@ NOT_SHOWN = {
     "ANY_FLOOR": "no statement makes a member lie",
     "IGNORE_SIDE": "`restore` sets the side file back together with the database, and nothing in the "
                    "language sets back one without the other",
-    "ALL_IS_WELL": "no statement asks for a node's health",
-    "CRY_WOLF": "no statement asks for a node's health",
+    "ALL_IS_WELL": "only campaigns judge its invariant",
+    "CRY_WOLF": "only campaigns judge its invariant",
     "NEVER_TOLD": "only campaigns judge its invariant",
     "READY_EARLY": "only campaigns judge its invariant",
     "DEAF_JUDGE": "only campaigns judge its invariant",

@@ -76,6 +76,71 @@ static void restarted_node_catches_up_first(struct story *story)
     story_end(story);
 }
 
+/* From n3 to n1, loses the event and every seventh other datagram. */
+static bool lose_event(void *context, unsigned from, unsigned to,
+                       const struct gossip_datagram *datagram)
+{
+    unsigned *count = context;
+    enum datagram_kind kind;
+
+    return from == 2 && to == 0 &&
+           datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
+           kind == DATAGRAM_BOX && (++*count % 7 == 0 || datagram->size > 400);
+}
+
+static void lossy_peer_is_waited_for(struct story *story)
+{
+    static const uint8_t payload[900];
+    struct world *world = story_begin(story, 3);
+    unsigned count = 0;
+
+    world_stop(world, 0);
+    story_unlink(world, 1, 2);
+    assert_true(world_publish(world, 2, payload, sizeof(payload)));
+    story_await(world, 2, 2, 1);
+    world_set_tap(world, lose_event, &count);
+    world_start(world, 0);
+    world_run(world, 3 * MINUTE);
+    assert_true(!is_ready(world, 0) && story_have(world, 0, 2) == 0);
+    world_run(world, 3 * MINUTE);
+    assert_true(is_ready(world, 0)); /* No member keeps it waiting for ever. */
+    world_set_tap(world, NULL, NULL);
+    story_end(story);
+}
+LONG_STORY(lossy_peer_is_waited_for, 3)
+
+/* n1 first meets only n3, which is new and has a part. So it still waits when n2 answers. */
+static void unfilled_peer_settles_nothing(struct story *story)
+{
+    static const uint8_t payload[1500];
+    struct world *world = begin_thin(story, 2);
+    unsigned guest;
+
+    story_meet(world);
+    for (unsigned i = 0; i < 4; i++)
+        write_bulk(world);
+    world_stop(world, 0);
+    for (unsigned i = 0; i < BULK; i++)
+        assert_true(world_publish(world, 1, payload, sizeof(payload)));
+    story_await(world, 1, 1, BULK);
+    world_start(world, 0);
+    story_unlink(world, 0, 1);
+    guest = world_add(world);
+    story_unlink(world, 1, guest);
+    story_await(world, guest, 0, 1);
+    world_stop(world, 0);
+    story_part_all(world);
+    story_link(world, 0, guest);
+    world_start(world, 0);
+    world_run(world, 12 * STORY_SECOND_MS);
+    assert_true(is_ready(world, 0));
+    story_link(world, 0, 1);
+    story_await(world, 0, 1, story_have(world, 0, 1) + 1);
+    assert_false(is_ready(world, 0));
+    story_end(story);
+}
+LONG_STORY(unfilled_peer_settles_nothing, 3)
+
 static void complete_node_is_ready_alone(struct story *story)
 {
     struct world *world = begin_thin(story, 2);
@@ -516,6 +581,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(restarted_node_catches_up_first),
+        STORY_TEST(lossy_peer_is_waited_for),
+        STORY_TEST(unfilled_peer_settles_nothing),
         STORY_TEST(complete_node_is_ready_alone),
         STORY_TEST(a_part_is_not_the_whole),
         STORY_TEST(new_cluster_starts_in_any_order),

@@ -370,6 +370,25 @@ static void owner_borrows_room_for_its_copies(struct story *story)
 }
 ROOM_STORY(owner_borrows_room_for_its_copies)
 
+/* The copy of the delete spares 70 later puts, and the value of the other branch too. */
+static void copy_keeps_its_key_beside_many_puts(struct story *story)
+{
+    struct world *world = begin(story, 2, 4 * MIB);
+
+    story_back_up(world, 0);
+    story_puts(world, 0, "pruned");
+    story_meet(world);
+    prune_all(world, 1);
+    story_set_back(world, 0);
+    story_puts(world, 0, NULL);
+    for (unsigned i = 0; i < 70; i++)
+        story_puts(world, 0, "apart");
+    story_settle(world);
+    assert_string_equal(story_values(world, 1), "apart pruned");
+    end_in_step(story);
+}
+ROOM_STORY(copy_keeps_its_key_beside_many_puts)
+
 enum author_end { AUTHOR_RETURNS, AUTHOR_IS_REMOVED, AUTHOR_IS_EVICTED, AUTHOR_ENDS };
 
 /* n1 has forked and is off. Its branch stays at n2, until it is back or out. */
@@ -610,7 +629,7 @@ static void eviction_frees_the_room(struct story *story)
 ROOM_STORY(eviction_frees_the_room)
 
 /* n2 has pruned the puts of n1 when n3 and n4 find the fork. It has room, and prunes no more. */
-static void contested_values_are_weighed(struct story *story)
+static struct world *begin_buried(struct story *story)
 {
     struct world *world = begin(story, 4, 4 * MIB);
 
@@ -631,6 +650,29 @@ static void contested_values_are_weighed(struct story *story)
     world_run(world, STORY_MINUTE_MS);
     assert_int_equal(world_gossip(world, 1)->node->authors.cut->stored.floor, 30);
     assert_forks(world, 1, 30);
+    return world;
+}
+
+/* n1 finds its values in the floor of n2, and writes them again. */
+static void contested_values_go_after_their_copies(struct story *story)
+{
+    struct world *world = begin_buried(story);
+
+    world_start(world, 0);
+    world_run(world, 5 * STORY_MINUTE_MS);
+    for (unsigned i = 0; i < 3; i++) {
+        write_events(world, MIB);
+        world_run(world, 2 * STORY_MINUTE_MS);
+    }
+    assert_forks(world, 1, 0);
+    end_in_step(story);
+}
+ROOM_STORY(contested_values_go_after_their_copies)
+
+static void contested_values_are_weighed(struct story *story)
+{
+    struct world *world = begin_buried(story);
+
     assert_true(world_evict_by(world, 0, 2));
     world_run(world, STORY_MINUTE_MS);
     assert_forks(world, 1, 0);
@@ -674,6 +716,8 @@ int main(void)
         STORY_TEST(patch_survives_crashes),
         STORY_TEST(eviction_frees_the_room),
         STORY_TEST(contested_values_are_weighed),
+        STORY_TEST(contested_values_go_after_their_copies),
+        STORY_TEST(copy_keeps_its_key_beside_many_puts),
         STORY_TEST(long_log_is_cut),
     };
 

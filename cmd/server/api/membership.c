@@ -18,7 +18,8 @@ static void answer_refusal(struct api_response *response, int error)
     switch (error) {
     case GOSSIP_ERR_PERMISSION:
         api_answer_error(response, 403, EXIT_PERMISSION,
-                         "this node may not evict, and no cluster key came with the request",
+                         "this node may not evict or remove that member, and no cluster key came "
+                         "with the request",
                          "name the file with the cluster's key: --cluster KEYFILE");
         break;
     case GOSSIP_ERR_FOREIGN:

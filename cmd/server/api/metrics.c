@@ -281,7 +281,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
         {"gossip_clock_authors", "Authors with events here.",
          .value = gossip_clock(subject->gossip)->count},
         {"gossip_clock_events", "Events here, of all authors.", .value = all->events},
-        {"gossip_signed_records", "Certificates, evictions and proofs here.",
+        {"gossip_signed_records", "Certificates, evictions, renewals and proofs here.",
          .value = gossip_signed_count(subject->gossip)},
         {"gossip_peers", "Other members known, by their state.",
          EACH("state", reach_words, peers.by_reach)},

@@ -169,8 +169,9 @@ void checker_rebooted(struct checker *checker, unsigned node);
 /* The cluster has one more secret. */
 void checker_renewed(struct checker *checker, const uint8_t *secret);
 
-/* Whether the limit of the node's store makes the next commit, and whether it is jammed. */
-void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed);
+/* Whether the limit of the node's store makes the next commit, whether it is jammed, and whether it
+ * takes a floor. */
+void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed, bool is_turning);
 
 /* Whether the node's process must export all events that a floor removes; and that it has written
  * an export. */
@@ -328,6 +329,9 @@ int checker_finality(struct checker *checker, const unsigned *nodes, size_t coun
 /* Tells which node lacks what, one line each. */
 void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,
                           char *ret_text, size_t size);
+
+/* Whether another node has saved the certificate of this member's present key. */
+bool checker_is_known(const struct checker *checker, unsigned member);
 
 /* Whether any dot has two contents. */
 bool checker_has_fork(const struct checker *checker);

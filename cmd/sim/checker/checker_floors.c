@@ -137,8 +137,9 @@ void checker_set_retention(struct checker *checker, const struct gossip_retentio
     checker->retention = retention;
 }
 
-void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed)
+void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed, bool is_turning)
 {
+    checker->is_turning = is_turning;
     checker->is_forced = is_forced;
     checker->is_jammed = is_jammed;
 }
@@ -399,6 +400,19 @@ static bool read_floors(struct checker *checker, unsigned number,
     return skips;
 }
 
+/* An owner takes a floor that brings no event, for the values of its other branch in it. */
+static bool covers_own_fork(const struct checker *checker, unsigned number)
+{
+    const struct node_record *node = &checker->nodes[number];
+
+    for (uint32_t i = 0; i < checker->history.author_count && checker->is_turning; i++) {
+        if (checker_is_own(checker, number, i) && counts_get(&node->cuts, i) != 0 &&
+            checker_is_fork_buried(checker, i))
+            return true;
+    }
+    return false;
+}
+
 void checker_committed(struct checker *checker, unsigned number, const struct gossip_commit *commit,
                        int result, bool is_durable)
 {
@@ -414,7 +428,8 @@ void checker_committed(struct checker *checker, unsigned number, const struct go
     node->had_floor = true;
     if (checker->retention != NULL || checker->is_forced)
         check_pruned(checker, number);
-    else if (!skips && !counts_equal(&node->floors, &node->floors_tried))
+    else if (!skips && !counts_equal(&node->floors, &node->floors_tried) &&
+             !covers_own_fork(checker, number))
         checker_report(checker, INVARIANT_RETENTION, "n%u prunes, and nobody has asked it to",
                        number + 1);
     else

@@ -121,6 +121,15 @@ void checker_note_losses(const struct checker *checker, struct node_record *node
     node->set_back_ms = checker->time_ms;
 }
 
+bool checker_is_known(const struct checker *checker, unsigned member)
+{
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        if (!checker->nodes[i].is_away && pair_of(checker, i, member)->is_member)
+            return true;
+    }
+    return false;
+}
+
 void checker_forget_members(struct checker *checker, unsigned number)
 {
     for (unsigned i = 0; i < checker->node_max; i++) {

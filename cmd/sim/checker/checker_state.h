@@ -143,8 +143,9 @@ struct checker {
     size_t request_count;
     const struct gossip_retention *retention; /* NULL: no node is pruning. */
     struct path path;                         /* For messages in pieces. */
-    bool is_forced; /* A limit prunes. Only the last copy of an event must stay then. */
-    bool is_jammed; /* The node may prune out of order, and past present members. */
+    bool is_forced;  /* A limit prunes. Only the last copy of an event must stay then. */
+    bool is_jammed;  /* The node may prune out of order, and past present members. */
+    bool is_turning; /* It has all values of a peer's floor. */
     uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
     size_t gate_count;
     size_t gate_capacity;

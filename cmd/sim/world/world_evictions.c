@@ -88,6 +88,10 @@ static void tell_eviction(struct world_node *node, const struct eviction *evicti
 
     if (!can_be_told(node) || node->gossip->failed < 0 || node->gossip->is_stale)
         return;
+    /* A restore may have undone the renewal. The command brings it along with the key. */
+    if (eviction->generation > gossip_generation(node->gossip) &&
+        service_take_cluster(node->gossip, world_newest_key(node->world)) < 0)
+        return;
     error = gossip_node_import(node->gossip->node, &block, &verdict);
     if (error < 0)
         node->gossip->failed = error; /* The next run returns this error. */

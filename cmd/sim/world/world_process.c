@@ -297,6 +297,8 @@ size_t world_usual_joins(const struct world_node *node,
     unsigned member = world_first_member(world);
     size_t count = 0;
 
+    if (node->joins_nobody)
+        return 0;
     for (unsigned i = 0; i < JOINS && i < world->count && !world->options.unconnected; i++) {
         if (i != node->number && node->number > 0 && !has_stored(node, i))
             ret_joins[count++] = world->nodes[i].address;

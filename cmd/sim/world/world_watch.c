@@ -376,9 +376,10 @@ static int watched_table_commit(struct gossip_table *table, const struct gossip_
         trace_bytes(&world->trace, commit->entries[i].key, commit->entries[i].key_size);
     if (world_checker_of(node) != NULL) {
         checker_set_wall(world->checker, node->number, node->time.ops->wall_ms(&node->time));
-        checker_set_forced(world->checker, node->gossip != NULL && node->gossip->room.is_forcing,
-                           node->gossip != NULL && node->gossip->room.is_jammed &&
-                               !node->gossip->room.is_limited);
+        checker_set_forced(
+            world->checker, node->gossip != NULL && node->gossip->room.is_forcing,
+            node->gossip != NULL && node->gossip->room.is_jammed && !node->gossip->room.is_limited,
+            node->gossip != NULL && node->gossip->node->floor.stage == FLOOR_TURNING);
         checker_committed(world->checker, node->number, commit, result,
                           result == GOSSIP_OK &&
                               would_outlive_a_crash(node, commit->records, commit->record_count));
