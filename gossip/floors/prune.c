@@ -236,7 +236,7 @@ static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const str
     }
     result = key_index_prepare(node);
     if (result >= 0)
-        result = siblings_count_with(node, key, dot);
+        result = siblings_count_with(node, key, dot, 0);
     if (result < 0 && result != GOSSIP_ERR_DAMAGED)
         return result == GOSSIP_ERR_INDEXING ? GOSSIP_KEPT_BUSY : result;
     return result == 0 ? GOSSIP_KEPT_NOTHING : GOSSIP_KEPT_ONLY_COPY;

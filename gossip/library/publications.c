@@ -206,7 +206,7 @@ int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket)
     return publish(gossip, &(struct gossip_publication){0}, true, ret_ticket);
 }
 
-int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot,
+int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,
                        uint64_t ttl_ms)
 {
     uint64_t ticket;
@@ -217,6 +217,7 @@ int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot
         return error;
     gossip->last->asker = ASKER_TTL;
     gossip->last->terms->expires = dot;
+    gossip->last->terms->expires_tag = tag;
     gossip->last->terms->ttl_ms = ttl_ms;
     return GOSSIP_OK;
 }

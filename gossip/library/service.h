@@ -194,7 +194,7 @@ int publication_pop_result(struct gossip *gossip, enum asker asker,
                            struct gossip_result *ret_result);
 
 /* Asks for the delete of one value of key, whose time is over. LIMIT, NOMEM. */
-int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot,
+int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,
                        uint64_t ttl_ms);
 
 /* Frees all publications and results. */

@@ -32,6 +32,8 @@ enum {
     SLOT_MS = 6,
 };
 
+_Static_assert(GOSSIP_TTL_MAX_MS >> 40 == 0, "a ttl fits into an entry");
+
 static const uint8_t state_key[1] = {0};
 
 struct entry {
@@ -40,6 +42,7 @@ struct entry {
     uint64_t step; /* How long it has waited last; 0: it is this node's turn. */
     uint64_t ttl_ms;
     struct gossip_dot dot;
+    uint32_t tag;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
 };
 
@@ -79,7 +82,8 @@ static int add(struct ttl *ttl, const struct entry *entry)
     write_key(entry, key);
     put_fixed(value, entry->due, 8);
     put_fixed(value + 8, entry->step, 8);
-    put_fixed(value + 16, entry->ttl_ms, 8);
+    put_fixed(value + 16, entry->tag, 3); /* Zero in the entries of 0.3.0. */
+    put_fixed(value + 19, entry->ttl_ms, 5);
     memcpy(value + 24, entry->key, size);
     if (entry->look < least(ttl->saved_due, ttl->unsaved_due))
         ttl->idle_ms = entry->ttl_ms / IDLE_SAVES;
@@ -97,7 +101,8 @@ static int take_entry(void *context, const struct gossip_entry *stored)
         return GOSSIP_ERR_DAMAGED;
     *entry = (struct entry){.due = get_fixed(stored->value, 8),
                             .step = get_fixed(stored->value + 8, 8),
-                            .ttl_ms = get_fixed(stored->value + 16, 8),
+                            .ttl_ms = get_fixed(stored->value + 19, 5),
+                            .tag = (uint32_t)get_fixed(stored->value + 16, 3),
                             .dot.author = (uint32_t)get_fixed(stored->key + 8, 4)};
     for (unsigned i = 0; i < 8; i++) {
         entry->look = entry->look << 8 | stored->key[i];
@@ -205,6 +210,7 @@ static int start_count(struct gossip *gossip, struct gossip_dot dot, const struc
     if (entry.ttl_ms == 0 || !payload_find(frame, &payload, &size))
         return GOSSIP_OK;
     frame_copy_key(frame, entry.key);
+    entry.tag = siblings_tag(frame->hlc);
     entry.due = now + entry.ttl_ms;
     if (!is_own(gossip->node, dot))
         entry.due += TURN_PERIODS * (uint64_t)gossip->node->options.period_ms;
@@ -355,7 +361,7 @@ static int look_at(struct gossip *gossip, struct entry entry)
     struct gossip_node *node = gossip->node;
     uint64_t period_ms = node->options.period_ms;
     uint64_t now = running_ms(gossip);
-    int count = siblings_count_with(node, entry.key, entry.dot);
+    int count = siblings_count_with(node, entry.key, entry.dot, entry.tag);
     int error;
 
     if (count <= 0)
@@ -370,7 +376,7 @@ static int look_at(struct gossip *gossip, struct entry entry)
     } else if (count > GOSSIP_BESIDE_MAX + 1) {
         entry.look = now + STEP_FIRST_MS; /* A delete cannot spare so many others. */
     } else if (entry.step == 0 || is_own(node, entry.dot)) {
-        error = publication_expire(gossip, entry.key, entry.dot, entry.ttl_ms);
+        error = publication_expire(gossip, entry.key, entry.dot, entry.tag, entry.ttl_ms);
         gossip->ttl.asked += error >= 0;
         return error;
     } else if (now - entry.due < PATIENCE_PERIODS * period_ms && may_be_coming(node, entry.dot)) {
@@ -409,8 +415,10 @@ static int look_at_due(struct gossip *gossip)
 
 void ttl_note_result(struct gossip *gossip, const struct publish_terms *terms, int error)
 {
-    struct entry again = {
-        .look = running_ms(gossip) + RETRY_MS, .ttl_ms = terms->ttl_ms, .dot = terms->expires};
+    struct entry again = {.look = running_ms(gossip) + RETRY_MS,
+                          .ttl_ms = terms->ttl_ms,
+                          .dot = terms->expires,
+                          .tag = terms->expires_tag};
 
     gossip->ttl.asked--;
     memcpy(again.key, terms->key, strlen(terms->key) + 1);

@@ -259,6 +259,8 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         issued_look_again(node);
     node->stats.contested += counted - author_have(author);
+    if (counted > author_have(author))
+        node->reports.cut_ms = node->now_ms;
     lower_waits(node, author);
     error = node_notice(node, GOSSIP_NOTICE_CUT, peers_find_key(&node->peers, author->stored.key),
                         (struct gossip_dot){author->stored.number, cut}, proof != NULL);

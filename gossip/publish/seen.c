@@ -263,7 +263,7 @@ int seen_expire(struct gossip_node *node, const struct publish_terms *terms,
     int result = key_index_prepare(node);
 
     if (result >= 0)
-        result = siblings_count_with(node, terms->key, dot);
+        result = siblings_count_with(node, terms->key, dot, terms->expires_tag);
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_NOT_FOUND;
     result = siblings_beside(node, terms->key, &node->have, known_as_expired, &dot, ret_beside);

@@ -210,6 +210,7 @@ struct reports {
     uint64_t pause_ms;        /* and the pause after that one. */
     uint64_t survey_ms;       /* When the last survey began. */
     uint64_t surveying_ms;    /* Until when it is repeated. */
+    uint64_t cut_ms;          /* When a cut last took events back here; 0: never. */
     uint32_t next;            /* The neighbour to explore next. */
 };
 

@@ -502,11 +502,13 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
 {
     const struct holdings *holdings = &member->holdings;
     unsigned flags = holdings->records == node->records.count ? HAS_RECORDS : 0;
+    /* An asker that lacks the proof takes "all that we have" to include what it cuts off. */
+    bool is_cut_new = node->reports.cut_ms != 0 && node->now_ms - node->reports.cut_ms < ROUND_MS;
 
     if (holdings->has_receipt)
         flags |= HAS_TOLD | (holdings->flags & RECEIPT_KEEPS_EVENTS ? KEEPS_EVENTS : 0) |
                  (holdings->flags & RECEIPT_TAKES_FLOORS ? TAKES_FLOORS : 0);
-    if (holdings->is_known && gossip_vclock_covers(&holdings->clock, &node->have))
+    if (holdings->is_known && !is_cut_new && gossip_vclock_covers(&holdings->clock, &node->have))
         flags |= HAS_EVENTS;
     else if (holdings->is_known && asked->count > 0)
         flags |= HAS_LACKS;

@@ -420,7 +420,13 @@ int siblings_of_sole(struct gossip_node *node, const char *key, const struct gos
     return siblings_add(siblings, &walk.event);
 }
 
-int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot)
+uint32_t siblings_tag(uint64_t hlc)
+{
+    return (uint32_t)(hlc % 16777213 + 1); /* A prime. */
+}
+
+int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot,
+                        uint32_t tag)
 {
     struct siblings siblings = {0};
     int error = siblings_find(node, key, &node->have, &siblings);
@@ -431,7 +437,8 @@ int siblings_count_with(struct gossip_node *node, const char *key, struct gossip
         const struct keyed_event *event = &siblings.events[i];
 
         count += !event->is_delete;
-        has = has || (event->dot.author == dot.author && event->dot.seq == dot.seq);
+        has = has || (event->dot.author == dot.author && event->dot.seq == dot.seq &&
+                      (tag == 0 || tag == siblings_tag(event->hlc)));
     }
     siblings_clear(&siblings);
     return error < 0 ? error : has ? count : 0;

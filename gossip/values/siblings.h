@@ -52,8 +52,14 @@ int siblings_find_sole(struct gossip_node *node, const char *key, const struct g
 int siblings_of_sole(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                      const struct gossip_record *event, struct siblings *siblings);
 
-/* How many values key has now, if dot is one of them; else 0. */
-int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot);
+/* Tells two events with one dot apart: a floor can replace one branch of a fork by the other. It
+ * has 24 bits, and is never 0. */
+uint32_t siblings_tag(uint64_t hlc);
+
+/* How many values key has now, if the event with this dot and tag is one of them; else 0. Tag 0
+ * fits any event. */
+int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot,
+                        uint32_t tag);
 
 /* Judges a write whose context names event seq of some author. */
 typedef bool siblings_test(const struct gossip_node *node, const void *context,

@@ -1622,8 +1622,8 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
     assert_int_equal(n1->authors.items[forked]->stored.cut, 4);
     assert_int_equal(n1->options.store->ops->has(n1->options.store, forked, 4), 0);
     OK(key_index_prepare(n1));
-    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){forked, 3}), 2);
-    assert_int_equal(siblings_count_with(n1, "b", (struct gossip_dot){forked, 2}), 0);
+    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){forked, 3}, 0), 2);
+    assert_int_equal(siblings_count_with(n1, "b", (struct gossip_dot){forked, 2}, 0), 0);
 }
 
 /* Once the floor is taken, the copy's context names the values of the other branch. */

@@ -1173,6 +1173,27 @@ GUARD(neighbour_reports_only_what_it_knows)
     }
 }
 
+/* n3 has all that counts at n2 since the cut. n1 lacks the proof, and knows n2 to have more. */
+GUARD(report_after_a_cut_claims_nothing_cut_off)
+{
+    struct peer *member;
+
+    halt(4);
+    put(n4, NULL);
+    put(n4, NULL);
+    carry(n4, n1, MESSAGE_PART);
+    carry(n4, n2, MESSAGE_PART);
+    OK(holdings_note_all(n1, peer_of(n1, n2)));
+    member = lose_n3();
+    prove_fork(n2, n4, 2);
+    assert_int_equal(author_have(author_of(n2, n4)), 1);
+    OK(gossip_vclock_copy(&peer_of(n2, n3)->holdings.clock, &n2->have));
+    hear_report();
+    hear_report();
+    assert_true(member->holdings.is_reported);
+    assert_int_equal(reported_of(n4), 1);
+}
+
 GUARD(member_is_asked_about_a_little_past_its_limit)
 {
     for (int is_late = 0; is_case(is_late, 2); is_late++) {
@@ -2065,6 +2086,7 @@ int main(void)
         GUARD_TEST(answer_to_an_exchange_counts_once),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
         GUARD_TEST(neighbour_reports_only_what_it_knows),
+        GUARD_TEST(report_after_a_cut_claims_nothing_cut_off),
         GUARD_TEST(member_is_asked_about_a_little_past_its_limit),
         GUARD_TEST(own_full_disk_blames_no_peer),
         GUARD_TEST(lost_secret_is_asked_for_less_and_less),

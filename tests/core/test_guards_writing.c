@@ -469,7 +469,7 @@ GUARD(expiry_spares_other_values_of_the_same_author)
     add_values(n1, 2);
     OK(try_publish(
         n1, &(struct publish_terms){.key = "a", .deletes = true, .expires = {n1->self, 3}}, 0));
-    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){n1->self, 2}), 1);
+    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){n1->self, 2}, 0), 1);
 }
 
 GUARD(only_a_sound_time_on_a_key_expires)
@@ -503,16 +503,16 @@ GUARD(writer_that_fails_over_replaces_only_what_it_has_seen)
         terms.fails_over = true;
         OK(try_publish(n1, &terms, 1));
         assert_int_equal(count_values(n1, "a"), 2);
-        assert_int_equal(
-            siblings_count_with(n1, "a", (struct gossip_dot){author_of(n1, n3)->stored.number, 2}),
-            2);
+        assert_int_equal(siblings_count_with(
+                             n1, "a", (struct gossip_dot){author_of(n1, n3)->stored.number, 2}, 0),
+                         2);
 
         /* The event of that number is here, and is another one: the writer has not seen ours. */
         entry = (struct token_entry){.seq = 2, .head = {1}};
         memcpy(entry.id, author_of(n1, n3)->stored.id, TOKEN_ID_SIZE);
         OK(try_publish(n1, &terms, 1));
         assert_true(siblings_count_with(
-                        n1, "a", (struct gossip_dot){author_of(n1, n3)->stored.number, 2}) > 0);
+                        n1, "a", (struct gossip_dot){author_of(n1, n3)->stored.number, 2}, 0) > 0);
     }
 }
 

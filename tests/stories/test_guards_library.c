@@ -1548,7 +1548,7 @@ static void write_replaces_only_what_it_has_seen(struct story *story)
     settle(world);
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(siblings_count_with(gossip->node, "a",
-                                             (struct gossip_dot){story_author(world, 0, i), 1}),
+                                             (struct gossip_dot){story_author(world, 0, i), 1}, 0),
                          2);
     assert_int_equal(replaces(world, 1), 0);
     resume_all(world);

@@ -386,6 +386,28 @@ static void fork_of_a_former_key(struct story *story)
     end_with(story, "Y V");
 }
 
+/* "V" lasts, and "W" has a ttl and the same dot. n2 counts that ttl, and then takes n1's floor. */
+static void ttl_spares_the_other_branch(struct story *story)
+{
+    struct gossip_publication expiring = story_put_of("W", NULL);
+    struct world *world = begin(story, 2, 0);
+
+    expiring.ttl_ms = 2 * (uint64_t)ABSENT;
+    story_back_up(world, 1);
+    story_puts(world, 1, "V");
+    story_tells(world, 1, "forgotten");
+    prunes_all(world, 0);
+    story_set_back(world, 1);
+    assert_int_equal(world_tell_with(world, 1, &expiring), GOSSIP_OK);
+    settle(world);
+    world_rejoin(world, 1);
+    world_heal(world);
+    world_run(world, ABSENT);
+    assert_string_equal(story_values(world, 1), "W V");
+    world_run(world, 3 * (uint64_t)ABSENT);
+    end_with(story, "V");
+}
+
 /* n1 is set back to a time before n3 came, and removes the one member that it knows. n3 finds it
  * within minutes; or is a stranger for long, because the cluster has a new key. */
 static void founder_keeps_its_branch(struct story *story)
@@ -523,6 +545,12 @@ static void test_fork_below_floor(void **state)
     story_tell_over(fork_below_floor, WORLD_SQLITE, 3);
 }
 
+static void test_ttl_spares_the_other_branch(void **state)
+{
+    (void)state;
+    story_tell_over(ttl_spares_the_other_branch, WORLD_SQLITE, 1);
+}
+
 static void test_fork_without_proof(void **state)
 {
     (void)state;
@@ -654,6 +682,7 @@ int main(void)
         STORY_TEST(once_request_holds_pruning),
         STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),
+        STORY_TEST(ttl_spares_the_other_branch),
         STORY_TEST(fork_without_proof),
         STORY_TEST(fork_of_a_former_key),
         STORY_TEST(founder_keeps_its_branch),

@@ -133,6 +133,7 @@ FIELD_OWNERS = {
     "history/issued": ["issued", "reissue.has_issued", "reissue.unlisted", "reissue.branches",
                        "reissue.branch_count"],
     "members/absence": ["absence", "gossip_node.absences_ms"],
+    "members/cuts": ["reports.cut_ms"],
     "members/holdings": ["holdings"],
     "members/lacks": ["lack", "holdings.ours", "holdings.theirs"],
     "members/renewals": ["keyring.cluster", "keyring.missed_generation"],

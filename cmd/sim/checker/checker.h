@@ -249,6 +249,9 @@ void checker_set_absence(struct checker *checker, unsigned node, uint64_t absent
 /* Call this before each run: for how long all processes of node have run, by its own clock. */
 void checker_set_running(struct checker *checker, unsigned node, uint64_t running_ms);
 
+/* A pause is over. What the node reads first was sent long ago, and is no news. */
+void checker_resumed(struct checker *checker, unsigned number, uint64_t time_ms);
+
 /* The rogue has left the value with this dot out of a floor. */
 void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
 

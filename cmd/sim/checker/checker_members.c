@@ -43,7 +43,13 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
     struct pair *pair = pair_of(checker, number, member);
 
     pair->present_ms = present_until(checker, number, member);
-    pair->heard_ms = checker->time_ms;
+    if (checker->time_ms >= checker->nodes[number].backlog_ms)
+        pair->heard_ms = checker->time_ms;
+}
+
+void checker_resumed(struct checker *checker, unsigned number, uint64_t time_ms)
+{
+    checker->nodes[number].backlog_ms = time_ms + 1000;
 }
 
 static size_t hint_of(const uint8_t *key)
@@ -226,7 +232,7 @@ static bool is_fork_hidden(const struct checker *checker, const struct node_reco
 }
 
 /* Whether node may believe that member has an event: the member or its clone has it, or has lost
- * it and node cannot know that yet. The rogue can claim anything. */
+ * it or cut it off, and node cannot know that yet. The rogue can claim anything. */
 static bool may_believe(struct checker *checker, unsigned number, unsigned member, uint32_t event)
 {
     const struct history_event *asked = &checker->history.events[event];
@@ -241,6 +247,10 @@ static bool may_believe(struct checker *checker, unsigned number, unsigned membe
             return true;
         if (event_set_has(&other->lost, event) &&
             pair_of(checker, number, i)->heard_ms <= other->set_back_ms + LATE_MS)
+            return true;
+        if (event_set_has(&other->delivered, event) &&
+            checker_is_cut(other, asked->author, asked->seq) &&
+            !checker_is_cut(&checker->nodes[number], asked->author, asked->seq))
             return true;
         if (is_fork_hidden(checker, &checker->nodes[number], other, event)) {
             checker->stats.excuses[EXCUSE_HASH] = true;

@@ -508,6 +508,8 @@ void world_resume(struct world *world, unsigned number)
     if (node->state != WORLD_PAUSED)
         return;
     node->state = WORLD_UP;
+    if (world_checker_of(node) != NULL)
+        checker_resumed(world->checker, number, world->now_ms);
     world_wake(world, node);
     world_narrate(world, "n%u goes on", number + 1);
     if (node->has_old_names)
