@@ -102,7 +102,8 @@ static const struct command_option options[] = {
      OPTION_TEXT(struct evict_options, after),
      .since = 4,
      .value = "EVENT",
-     .text = "keep only EVENT and the member's events that it had seen; none keeps nothing. The "
+     .text = "keep only EVENT and the member's events that it had seen; --after none keeps no "
+             "event. The "
              "command first shows the value that each key will have"},
     {.name = "cluster",
      OPTION_TEXT(struct evict_options, cluster),

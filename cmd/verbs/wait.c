@@ -266,7 +266,7 @@ const struct command command_wait = {
         "\n"
         "revocations: waits until every member has confirmed all evictions, removals and renewals\n"
         "that this node has. Until then a revoked key can act through the others.\n",
-    .notes = "After the timeout it exits with 4 and says what is missing. Except for up, it exits\n"
+    .notes = "After the timeout it exits with 4 and says what is missing. All but `wait up` exit\n"
              "with 3 if no node runs or begins to start within 5 s.\n",
     .json = "{\"up\":true}, {\"caught_up\":2}, {\"in_step\":2}, {\"confirmed_by\":2}, as clock, or "
             "{\"dot\":\"n1:7\",\"received_by\":2,\"indirect\":0}",

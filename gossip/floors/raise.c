@@ -335,16 +335,19 @@ int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *
 int raise_apply_lists(struct gossip_node *node)
 {
     struct kept_event kept = {0};
-    bool has_copy = node->floor.listed.seq > 0;
+    struct applied *applied = &node->lasting.applied;
     struct raise raise;
+    bool has_copy;
     int more = 1;
     int error = GOSSIP_OK;
 
-    if (node->floor.has_applied_lists || !node->floor.exists)
+    if (applied->taken != node->floor.marks.taken)
+        *applied = (struct applied){.taken = node->floor.marks.taken};
+    if (applied->is_done || !node->floor.exists)
         return 0;
+    has_copy = applied->last.seq > 0;
     if (has_copy)
-        place_make("", node->authors.ids[node->floor.listed.author], node->floor.listed.seq,
-                   &kept.place);
+        place_make("", node->authors.ids[applied->last.author], applied->last.seq, &kept.place);
     raise_begin(node, &raise);
     while (error >= 0 && !raise_is_full(&raise) &&
            (more = kept_next(kept_of(node), "", &kept)) > 0) {
@@ -360,9 +363,9 @@ int raise_apply_lists(struct gossip_node *node)
         error = floor_commit_prune(node, &raise.commit);
     if (error >= 0 && more >= 0) {
         if (more > 0)
-            node->floor.listed = (struct gossip_dot){
-                authors_find(&node->authors, kept.excerpt.author), kept.excerpt.seq};
-        node->floor.has_applied_lists = more == 0 || node->floor.listed.author == NO_AUTHOR;
+            applied->last = (struct gossip_dot){authors_find(&node->authors, kept.excerpt.author),
+                                                kept.excerpt.seq};
+        applied->is_done = more == 0 || applied->last.author == NO_AUTHOR;
         more = more > 0 || raise.count > 0;
     }
     kept_event_clear(&kept);

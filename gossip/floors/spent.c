@@ -28,6 +28,15 @@ uint64_t spent_revision(const struct gossip_node *node)
     return node->records.count + node->lasting.departures;
 }
 
+uint64_t spent_count_abandoned(const struct gossip_node *node)
+{
+    uint64_t count = 0;
+
+    for (const struct author *author = node->authors.cut; author != NULL; author = author->next_cut)
+        count += spent_is_abandoned(node, author, author->stored.cut);
+    return count;
+}
+
 /* The first contested event that is stored, or would be. */
 static uint64_t first_of(const struct author *author)
 {

@@ -16,6 +16,9 @@ bool spent_is_abandoned(const struct gossip_node *node, const struct author *aut
 /* Grows when more events may be abandoned. */
 uint64_t spent_revision(const struct gossip_node *node);
 
+/* How many authors have abandoned what is behind their cut. */
+uint64_t spent_count_abandoned(const struct gossip_node *node);
+
 /* Whether a limit may raise the floor over a contested event. */
 bool spent_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq);
 

@@ -336,7 +336,10 @@ static int purge(struct gossip *gossip)
     room->copies = node->floor.copies_passed;
     if (room->copies_ms <= node->now_ms)
         room->copies_settled = room->copies;
-    revision = values_revision(gossip) + spent_revision(node) + room->copies_settled;
+    if (room->abandoned_at != spent_revision(node))
+        room->abandoned = spent_count_abandoned(node);
+    room->abandoned_at = spent_revision(node);
+    revision = values_revision(gossip) + room->abandoned + room->copies_settled;
     while (author != NULL &&
            !author_is_contested(author, author->stored.floor + (node->floor.marks.taken > 0)))
         author = author->next_cut;

@@ -62,6 +62,8 @@ struct room {
     bool is_purging;     /* The same for contested values, */
     struct place purged;
     uint64_t purged_at;      /* and the revision when that last began. */
+    uint64_t abandoned;      /* spent_count_abandoned(), */
+    uint64_t abandoned_at;   /* at this spent_revision(). */
     uint64_t copies;         /* floor.copies_passed at the last look, */
     uint64_t copies_ms;      /* when that will have stood still for a while, */
     uint64_t copies_settled; /* and what it was when it last had. */

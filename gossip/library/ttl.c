@@ -200,7 +200,8 @@ static int save(struct gossip *gossip)
 
 /* ---- Finding the values. ---- */
 
-static int start_count(struct gossip *gossip, struct gossip_dot dot, const struct frame *frame)
+static int start_count(struct gossip *gossip, struct gossip_dot dot, const uint8_t *hash,
+                       const struct frame *frame)
 {
     uint64_t now = running_ms(gossip) + 1; /* A part of this millisecond has passed. */
     struct entry entry = {.ttl_ms = frame_ttl_ms(frame), .step = STEP_FIRST_MS, .dot = dot};
@@ -210,7 +211,7 @@ static int start_count(struct gossip *gossip, struct gossip_dot dot, const struc
     if (entry.ttl_ms == 0 || !payload_find(frame, &payload, &size))
         return GOSSIP_OK;
     frame_copy_key(frame, entry.key);
-    entry.tag = siblings_tag(frame->hlc);
+    entry.tag = siblings_tag(hash);
     entry.due = now + entry.ttl_ms;
     if (!is_own(gossip->node, dot))
         entry.due += TURN_PERIODS * (uint64_t)gossip->node->options.period_ms;
@@ -239,7 +240,8 @@ static int scan_event(void *context, const struct gossip_record *record)
         return 1;
     /* Who reads a damaged event is told. It must not stop the node here. */
     if (!event->is_damaged && frame_read(event->body, event->body_size, &frame))
-        error = start_count(scan->gossip, (struct gossip_dot){event->author, event->seq}, &frame);
+        error = start_count(scan->gossip, (struct gossip_dot){event->author, event->seq},
+                            event->hash, &frame);
     if (error >= 0)
         *scan->after = event->delivery;
     return error;
@@ -270,7 +272,8 @@ static int scan_kept(struct gossip *gossip)
             break;
         dot = (struct gossip_dot){authors_find(&node->authors, kept.excerpt.author),
                                   kept.excerpt.seq};
-        if (dot.author != NO_AUTHOR && start_count(gossip, dot, &kept.excerpt.frame) < 0)
+        if (dot.author != NO_AUTHOR &&
+            start_count(gossip, dot, kept.excerpt.hash, &kept.excerpt.frame) < 0)
             result = GOSSIP_ERR_NOMEM;
         else
             gossip->ttl.search.place = kept.place;

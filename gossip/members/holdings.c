@@ -89,6 +89,8 @@ void holdings_note_receipt(struct peer *peer, uint64_t flags, uint64_t revision,
     holdings->version = flags >> RECEIPT_VERSION_SHIFT & RECEIPT_VERSION_MASK;
     if (holdings->version == 0)
         holdings->version = GOSSIP_VERSION_NUMBER(0, 2, 0);
+    if (holdings->version >= GOSSIP_VERSION_NUMBER(0, 4, 0))
+        holdings->misreads_floor = false;
     holdings->revision = revision;
     holdings->cuts = cuts;
 }

@@ -67,7 +67,7 @@ static uint64_t silent_ms(const struct gossip_node *node)
  * mended it. Members that hold those copies may be starting too. */
 static uint64_t restored_ms(const struct gossip_node *node)
 {
-    return node->lasting.start.was_set_back ? node->lasting.start.ms + GOSSIP_ALONE_MS : 0;
+    return node->lasting.start.began_set_back ? node->lasting.start.ms + GOSSIP_ALONE_MS : 0;
 }
 
 /* A put or delete waits for the events that it had seen, so that its copy replaces them. They may

@@ -68,12 +68,10 @@ enum floor_reason {
 struct floor {
     struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
     struct floor_marks marks;
-    bool exists;              /* The node keeps events, and some author's floor is above 0. */
-    uint32_t swept;           /* The authors before this one have no litter. */
-    size_t twins;             /* So many references are in the table too. */
-    struct repack *repack;    /* repack.c; NULL: it has no work. */
-    struct gossip_dot listed; /* How far raise_apply_lists() has come. */
-    bool has_applied_lists;
+    bool exists;            /* The node keeps events, and some author's floor is above 0. */
+    uint32_t swept;         /* The authors before this one have no litter. */
+    size_t twins;           /* So many references are in the table too. */
+    struct repack *repack;  /* repack.c; NULL: it has no work. */
     uint64_t copies_passed; /* Copies and lists that have gone below the floor in this run. */
     enum floor_stage stage;
     uint64_t still_ms; /* A peer needs our floor: it must not move before then. prune.c. */

@@ -48,12 +48,19 @@ struct lasting {
     bool has_waited;                /* The wait for peers after the start is over. */
     enum supply supply;             /* As of the last batch that was saved. */
     enum floor_reason floor_reason; /* Why the last floor was taken. */
+    /* How far raise_apply_lists() has come, since floor_marks.taken has been this. */
+    struct applied {
+        uint64_t taken;
+        struct gossip_dot last;
+        bool is_done;
+    } applied;
     /* A start that had no room to be saved begins anew, with this all zero. */
     struct since_start {
         bool has_begun;
         uint64_t ms;
         bool was_away;       /* Nothing had been delivered for a long time, or ever. */
-        bool was_set_back;   /* There has been evidence. */
+        bool was_set_back;   /* There has been evidence; */
+        bool began_set_back; /* at the start already. */
         bool wants_receipts; /* The program prunes, or has asked. */
         struct strangers refused;
     } start;

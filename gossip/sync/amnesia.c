@@ -173,7 +173,7 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
     amnesia->end_ms = node->now_ms + node->options.alone_after_ms;
     amnesia->began_with_evidence = evidence != 0;
     if (!node->lasting.start.has_begun)
-        node->lasting.start.was_set_back = evidence != 0;
+        node->lasting.start.was_set_back = node->lasting.start.began_set_back = evidence != 0;
     amnesia->may_be_copy = amnesia->may_be_copy || evidence != 0 || amnesia->yielded_before;
     /* With evidence this node waits even if it knows no peer: its store may have lost the peers. */
     if (config->is_offline || config->is_uncounted || node->lasting.has_waited)

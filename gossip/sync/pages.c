@@ -9,7 +9,6 @@
 #include "gossip/history/departure.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/holdings.h"
-#include "gossip/members/holdings.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"

@@ -420,9 +420,9 @@ int siblings_of_sole(struct gossip_node *node, const char *key, const struct gos
     return siblings_add(siblings, &walk.event);
 }
 
-uint32_t siblings_tag(uint64_t hlc)
+uint32_t siblings_tag(const uint8_t hash[GOSSIP_HASH_SIZE])
 {
-    return (uint32_t)(hlc % 16777213 + 1); /* A prime. */
+    return (uint32_t)get_fixed(hash, 3) | 1;
 }
 
 int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot,
@@ -438,7 +438,7 @@ int siblings_count_with(struct gossip_node *node, const char *key, struct gossip
 
         count += !event->is_delete;
         has = has || (event->dot.author == dot.author && event->dot.seq == dot.seq &&
-                      (tag == 0 || tag == siblings_tag(event->hlc)));
+                      (tag == 0 || tag == siblings_tag(event->hash)));
     }
     siblings_clear(&siblings);
     return error < 0 ? error : has ? count : 0;

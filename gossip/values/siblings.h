@@ -54,7 +54,7 @@ int siblings_of_sole(struct gossip_node *node, const char *key, const struct gos
 
 /* Tells two events with one dot apart: a floor can replace one branch of a fork by the other. It
  * has 24 bits, and is never 0. */
-uint32_t siblings_tag(uint64_t hlc);
+uint32_t siblings_tag(const uint8_t hash[GOSSIP_HASH_SIZE]);
 
 /* How many values key has now, if the event with this dot and tag is one of them; else 0. Tag 0
  * fits any event. */

@@ -253,6 +253,11 @@ static bool remove_gone(struct campaign *campaign, unsigned node)
     if (!is_advised(world, node, "`gossip remove` those that are gone"))
         return false;
     for (unsigned i = 0; i < world->count; i++) {
+        if (world_takes_part(world, i) &&
+            world_gossip(world, i)->node->goals.readiness.stage == FILL_DONE)
+            return false;
+    }
+    for (unsigned i = 0; i < world->count; i++) {
         if (world_is_retired(world, i) && world_remove(world, i, node, false))
             is_any = campaign->nodes[i].is_out = true;
     }

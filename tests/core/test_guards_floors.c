@@ -107,6 +107,26 @@ GUARD(floor_stays_forced_until_the_member_has_caught_up)
     }
 }
 
+/* A full node is made again at each batch that it cannot save, and keeps only what lasts. */
+GUARD(lists_are_applied_once_for_each_floor)
+{
+    const struct applied *applied;
+
+    halt(1);
+    put(n1, "a");
+    commit(n1);
+    prune_all_but(n1, 0);
+    applied = &n1->lasting.applied;
+    assert_int_equal(raise_apply_lists(n1), 0);
+    assert_true(applied->is_done);
+    n1->lasting.applied.last.seq = 7;
+    assert_int_equal(raise_apply_lists(n1), 0);
+    assert_int_equal(applied->last.seq, 7);
+    n1->floor.marks.taken++;
+    assert_int_equal(raise_apply_lists(n1), 0);
+    assert_true(applied->is_done && applied->last.seq == 0 && applied->taken == 1);
+}
+
 GUARD(behind_the_only_copy_go_events_whose_causes_are_gone)
 {
     enum { FORCED, CAUSE_STAYS, NOBODY_ELSE_HAS_IT, IS_CUT, NOT_FORCED, CASES };
@@ -1785,6 +1805,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GUARD_TEST(limit_overtakes_members_and_keeps_the_only_copy),
         GUARD_TEST(floor_stays_forced_until_the_member_has_caught_up),
+        GUARD_TEST(lists_are_applied_once_for_each_floor),
         GUARD_TEST(behind_the_only_copy_go_events_whose_causes_are_gone),
         GUARD_TEST(nothing_is_pruned_while_a_floor_is_given_or_taken),
         GUARD_TEST(retention_keeps_an_event_in_doubt),

@@ -1194,6 +1194,19 @@ GUARD(report_after_a_cut_claims_nothing_cut_off)
     assert_int_equal(reported_of(n4), 1);
 }
 
+/* n2 has asked for the floor before its version was known. */
+GUARD(receipt_clears_a_peer_that_seemed_too_old)
+{
+    for (int is_new = 0; is_case(is_new, 2); is_new++) {
+        uint64_t version = GOSSIP_VERSION_NUMBER(0, is_new ? 4 : 3, 0);
+
+        halt(2);
+        holdings_note_misreading(peer_of(n1, n2));
+        holdings_note_receipt(peer_of(n1, n2), version << RECEIPT_VERSION_SHIFT, 0, 0);
+        assert_int_equal(peer_of(n1, n2)->holdings.misreads_floor, !is_new);
+    }
+}
+
 GUARD(member_is_asked_about_a_little_past_its_limit)
 {
     for (int is_late = 0; is_case(is_late, 2); is_late++) {
@@ -2087,6 +2100,7 @@ int main(void)
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
         GUARD_TEST(neighbour_reports_only_what_it_knows),
         GUARD_TEST(report_after_a_cut_claims_nothing_cut_off),
+        GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),
         GUARD_TEST(member_is_asked_about_a_little_past_its_limit),
         GUARD_TEST(own_full_disk_blames_no_peer),
         GUARD_TEST(lost_secret_is_asked_for_less_and_less),

@@ -852,7 +852,8 @@ GUARD(restored_owner_waits_longer_for_silent_members)
         fetch_put(&chain, n1->hlc);
         peer_of(n1, n2)->shown = SHOWN_ALL;
         add_member(n1, 1, 0);
-        n1->lasting.start.was_set_back = was_set_back;
+        n1->lasting.start.was_set_back = true; /* Peers may have told that later. */
+        n1->lasting.start.began_set_back = was_set_back;
         for (unsigned seconds = 0; seconds <= 6 * 60; seconds += 10) {
             OK(reissue_time(n1));
             if (seconds == 2 * 60)

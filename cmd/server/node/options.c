@@ -348,9 +348,10 @@ const struct command_option node_option_table[] = {
      .value = "SIZE",
      .text = "the most that the node's files may take, from 4MiB, or a share of the volume such as "
              "30%. The repair of a fork may triple a share, up to 90%. Near the limit the node "
-             "prunes its oldest events, whatever would keep them. Values stay. So does the only "
-             "copy in a cluster, except contested events of a former member, and own replaced "
-             "puts with a ttl while all members are absent (any size)"},
+             "prunes its oldest events, whatever would keep them. Values stay. While the node has "
+             "members, so does an event that only it has. Two kinds go even then: contested events "
+             "of a former member, and, if all "
+             "members are absent, its own replaced puts with a ttl (any size)"},
     {.name = "rate-max",
      OPTION_AMOUNT(struct node_options, node.rate_max, MEASURE_RATE, 1, GOSSIP_RATE_LEAST,
                    UNITS_MAX),

@@ -304,6 +304,7 @@ void checker_save_cut(struct checker *checker, unsigned number, uint32_t author,
                        dot);
     } else {
         counts_set(&node->cuts, author, cut);
+        node->cut_ms = checker->time_ms;
         if (cut == checker->history.authors[author].fork)
             checker->history.authors[author].is_proven = true;
         checker->stats.cuts++;

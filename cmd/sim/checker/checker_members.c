@@ -250,7 +250,8 @@ static bool may_believe(struct checker *checker, unsigned number, unsigned membe
             return true;
         if (event_set_has(&other->delivered, event) &&
             checker_is_cut(other, asked->author, asked->seq) &&
-            !checker_is_cut(&checker->nodes[number], asked->author, asked->seq))
+            !checker_is_cut(&checker->nodes[number], asked->author, asked->seq) &&
+            pair_of(checker, number, i)->heard_ms <= other->cut_ms + LATE_MS)
             return true;
         if (is_fork_hidden(checker, &checker->nodes[number], other, event)) {
             checker->stats.excuses[EXCUSE_HASH] = true;

@@ -97,6 +97,7 @@ struct node_record {
     struct gossip_table *table; /* Of its store, while it is up. */
     struct event_set lost;      /* What it held whenever it was set back or took a floor, */
     uint64_t set_back_ms;       /* and when that last happened. */
+    uint64_t cut_ms;            /* When it last made a cut. */
     uint64_t backlog_ms;        /* Until then it answers what came during a pause. */
     struct event_set displaced; /* What floors have replaced since it was last set back. */
     struct event_set exported;  /* What it held when it last wrote an export. */
