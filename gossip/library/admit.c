@@ -12,14 +12,11 @@
 /* The struct of the first version ends here. */
 enum { STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t) };
 
-int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluster, unsigned rights)
+static int check_right(const struct gossip_node *node, const struct gossip_cluster *cluster,
+                       unsigned rights)
 {
-    const struct gossip_node *node = gossip->node;
     const struct certificate *own = &node->identity->certificate;
-    int error = check_writable(gossip);
 
-    if (error < 0)
-        return error;
     if (node->standing.end != NULL || node->has_left)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
     if (cluster != NULL)
@@ -29,6 +26,13 @@ int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluste
                    (rights & RIGHTS_MASK) == 0
                ? GOSSIP_OK
                : GOSSIP_ERR_PERMISSION;
+}
+
+int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluster, unsigned rights)
+{
+    int error = check_writable(gossip);
+
+    return error < 0 ? error : check_right(gossip->node, cluster, rights);
 }
 
 /* The new node trusts one renewal, so it gets the one whose key has signed our certificate. */
@@ -147,8 +151,11 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 {
     const struct stranger *stranger;
     struct grant grant;
-    int error = admit_check(gossip, cluster, 0);
+    /* A stranger may be the member that full nodes wait for before they prune. */
+    int error = check_reserve(gossip);
 
+    if (error >= 0)
+        error = check_right(gossip->node, cluster, 0);
     if (error < 0)
         return error;
     for (size_t i = 0; (stranger = find_stranger(gossip->node, i)) != NULL; i++) {
@@ -158,7 +165,8 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                     &grant);
         error = admit_take(gossip, cluster, &grant);
         gossip_wipe(&grant, sizeof(grant));
-        return error;
+        gossip->room.is_urgent = gossip->room.is_urgent || error >= 0;
+        return error == GOSSIP_ERR_LIMIT && gossip->read_only ? GOSSIP_ERR_FULL : error;
     }
     return GOSSIP_ERR_NOT_FOUND;
 }

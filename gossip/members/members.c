@@ -145,6 +145,18 @@ bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t
     return false;
 }
 
+/* The reserve takes the certificate that lets a refused node in. */
+static bool has_room_for(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct strangers *refused = &node->lasting.start.refused;
+
+    for (size_t i = 0; i < refused->count && node->space.has_reserve; i++) {
+        if (memcmp(refused->items[i].key, key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    }
+    return !node->space.is_read_only;
+}
+
 enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes bytes,
                                   struct wire_bytes issuer_bytes, uint32_t *ret_peer,
                                   int *ret_error)
@@ -157,7 +169,7 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
     if (!certificate_read(node->crypto, &arena, bytes.data, bytes.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
     if (records_find(&node->records, certificate.id) == NULL) {
-        if (node->space.is_read_only)
+        if (!has_room_for(node, certificate.key))
             return GOSSIP_DATAGRAM_NO_ROOM;
         if (certificate.has_issuer) {
             if (issuer_bytes.data != NULL) {

@@ -234,6 +234,29 @@ static void full_disks_wait_for_others(struct story *story)
 }
 ROOM_STORY(full_disks_wait_for_others)
 
+static void full_node_admits_a_stranger(struct story *story)
+{
+    struct world *world = begin(story, 1, 0);
+    unsigned stranger;
+
+    assert_true(world_renew(world, 0));
+    world_fill_disk(world, 0, 2 * MIB);
+    write_until_full(world, 0);
+    stranger = world_add(world);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(try_write(world, 0, NULL, 0), GOSSIP_ERR_FULL);
+    assert_true(story_stats(world, 0).read_only);
+    assert_true(world_admit(world, stranger, 0));
+    world_run(world, STORY_SECOND_MS);
+    world_kill(world, 0, VIRTUAL_DAMAGE_LOST);
+    world_start(world, 0);
+    assert_true(world_run_until(world, world_agrees, 10 * STORY_MINUTE_MS));
+    assert_true(story_have(world, stranger, 0) > 0);
+    world_fill_disk(world, 0, UINT64_MAX);
+    end_in_step(story);
+}
+ROOM_STORY(full_node_admits_a_stranger)
+
 /* Asserts that forks take about as much room as so many large events. Lists take a little, and
  * a copy may wait for its list. */
 static void assert_forks(struct world *world, unsigned node, uint64_t events)
@@ -710,6 +733,7 @@ int main(void)
         STORY_TEST(full_disks_exchange),
         STORY_TEST(full_disks_in_a_line),
         STORY_TEST(full_disks_wait_for_others),
+        STORY_TEST(full_node_admits_a_stranger),
         STORY_TEST(branch_of_an_absent_member_is_written_again),
         STORY_TEST(dropped_branch_still_tells_what_was_replaced),
         STORY_TEST(forks_wear_no_limit_out),
