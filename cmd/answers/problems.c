@@ -30,7 +30,7 @@ static const struct {
          "there should be other nodes, and none of them answers; start one, check the network, and "
          "look at `gossip peers`; if "
          "`gossip members` at another node shows this one as left, `gossip remove` it there; if a "
-         "restore there has undone `gossip renew cluster`, repeat that"},
+         "restore here or there has undone `gossip renew cluster`, repeat that"},
     [PROBLEM_HELD] = {"held",
                       "events wait for others that no reachable node has; look at `gossip status`"},
     [PROBLEM_POISONOUS] = {"poisonous",

@@ -359,7 +359,8 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     /* The same question would bring the same answer. */
     if (!may_help && is_spoiled(node, &peer->pull))
         return GOSSIP_OK;
-    if (peer->pull.again)
+    /* A peer that has pruned what we lack would answer the next pull with nothing, too. */
+    if (peer->pull.again && (peer->pull.brought || gap_state(node, peer) == GOSSIP_GAP_NONE))
         peer_want_exchange(&node->peers, peer);
     widen(peer);
     if (!peer->pull.brought)

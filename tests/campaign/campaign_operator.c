@@ -199,18 +199,30 @@ static bool is_advised(struct world *world, unsigned node, const char *advice)
     return is;
 }
 
-/* A guest has only a secret that its parent has lost, to a restore or a full disk. */
+static bool renew_at(struct world *world, unsigned behind, unsigned ahead)
+{
+    return world_takes_part(world, behind) && world_takes_part(world, ahead) &&
+           gossip_generation(world_gossip(world, behind)) <
+               world_identity(world, ahead)->renewal.generation &&
+           gossip_renew_cluster(world_gossip(world, behind), world_newest_key(world), true) >= 0 &&
+           world_renew(world, behind);
+}
+
+/* A node is alone: it has only a secret that others have lost, to a restore or a full disk; or it
+ * has lost the one that they have. */
 static bool renew_again(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
-    unsigned parent = campaign->layout.parents[node];
 
-    return world_takes_part(world, parent) &&
-           gossip_generation(world_gossip(world, parent)) <
-               world_identity(world, node)->renewal.generation &&
-           is_advised(world, node, "`gossip renew cluster`") &&
-           gossip_renew_cluster(world_gossip(world, parent), world_newest_key(world), true) >= 0 &&
-           world_renew(world, parent);
+    if (!is_advised(world, node, "`gossip renew cluster`"))
+        return false;
+    if (renew_at(world, campaign->layout.parents[node], node))
+        return true;
+    for (unsigned i = 0; i < world->count; i++) {
+        if (renew_at(world, i, node) || renew_at(world, node, i))
+            return true;
+    }
+    return false;
 }
 
 /* A new key of the cluster locks out a node that has left, so no member tells it that. */

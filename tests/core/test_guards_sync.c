@@ -12,6 +12,7 @@
 #include "gossip/members/lacks.h"
 #include "gossip/members/renewals.h"
 #include "gossip/sync/door.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/addresses.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
@@ -1207,6 +1208,33 @@ GUARD(receipt_clears_a_peer_that_seemed_too_old)
     }
 }
 
+/* Else exchanges and empty pulls would chase each other as fast as the link allows. */
+GUARD(empty_pull_at_a_gap_hurries_no_exchange)
+{
+    for (int is_pruned = 0; is_case(is_pruned, 2); is_pruned++) {
+        struct need need = {.last = 2};
+        struct peer *peer;
+
+        halt(2);
+        put(n2, NULL);
+        peer = peer_of(n1, n2);
+        memcpy(need.author, n2->authors.ids[n2->self], GOSSIP_ID_SIZE);
+        lose_mail();
+        if (is_pruned) {
+            OK(gap_tell(n2, peer_of(n2, n1)->number, need.author, 2));
+            assert_int_equal(carry(n2, n1, MESSAGE_PRUNED), GOSSIP_DATAGRAM_ACCEPTED);
+        }
+        peer->exchange = EXCHANGE_NONE;
+        for (int i = 0; i < 2; i++)
+            OK(pull_begin(n1, peer->number, &need, 1, NULL, 0));
+        assert_true(peer->pull.open && peer->pull.again);
+        OK(pull_note_part(n1, peer->number,
+                          &(struct wire_part){.has_request = true, .request = peer->pull.request},
+                          GOSSIP_DATAGRAM_ACCEPTED));
+        assert_int_equal(peer_wants_exchange(peer), !is_pruned);
+    }
+}
+
 GUARD(member_is_asked_about_a_little_past_its_limit)
 {
     for (int is_late = 0; is_case(is_late, 2); is_late++) {
@@ -2101,6 +2129,7 @@ int main(void)
         GUARD_TEST(neighbour_reports_only_what_it_knows),
         GUARD_TEST(report_after_a_cut_claims_nothing_cut_off),
         GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),
+        GUARD_TEST(empty_pull_at_a_gap_hurries_no_exchange),
         GUARD_TEST(member_is_asked_about_a_little_past_its_limit),
         GUARD_TEST(own_full_disk_blames_no_peer),
         GUARD_TEST(lost_secret_is_asked_for_less_and_less),
