@@ -335,7 +335,8 @@ static void judge(struct gossip_node *node, const struct tally *tally)
     struct readiness *own = &node->goals.readiness;
     bool is_late = node->amnesia.end_ms <= node->now_ms;
     /* Before that it says nothing, so a peer that answers meanwhile still counts. */
-    bool is_serving = start_is_over(&node->amnesia) && !node->space.is_read_only;
+    bool is_serving =
+        start_is_over(&node->amnesia) && !node->space.is_read_only && !node->space.is_at_limit;
     bool is_alone = tally->joins == 0 && (!tally->has_met || tally->members == 0);
 
     if (own->stage == FILL_NEW && tally->has_elder)
