@@ -1,5 +1,6 @@
 #include "gossip/floors/raise.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -114,6 +115,7 @@ static int remove_listed(struct gossip_node *node, struct raise *raise, const ui
 
         place_make("", author, list->copies[i].seq, &kept.place);
         put = find_place(raise, &kept.place);
+        assert(put == NULL || raise->puts != NULL);
         if (put != NULL && !put->is_removed)
             *put = raise->puts[--raise->count];
         result = put != NULL ? 0 : kept_get(kept_of(node), &kept);
