@@ -10,7 +10,8 @@ enum {
     STUCK_PERIODS = 30,
     /* While other authors advance, this one may only be waiting for its turn. */
     STUCK_AT_LAST_PERIODS = 600,
-    SEEN_IF_STUCK = 3, /* The first exchange after a sleep proves nothing. */
+    /* A longer time between two exchanges counts as so long: either node may have slept. */
+    GAP_PERIODS = STUCK_PERIODS / 2,
 };
 
 static uint64_t periods(const struct gossip_node *node, const struct peer *peer, uint64_t count)
@@ -40,18 +41,33 @@ static uint64_t lot_of(const struct gossip_node *node, const uint8_t *id)
     return (get_fixed(id, 8) ^ node->now_ms) * UINT64_C(0x9e3779b97f4a7c15);
 }
 
+/* others_ms is when other authors last advanced. */
+static void note_waiting(const struct gossip_node *node, const struct peer *peer, struct lack *lack,
+                         uint64_t others_ms)
+{
+    uint64_t turn_ms = lack->moved_ms + periods(node, peer, STUCK_AT_LAST_PERIODS - STUCK_PERIODS);
+    uint64_t from_ms = most(lack->moved_ms, least(others_ms, turn_ms));
+
+    if (from_ms >= lack->seen_ms)
+        lack->waited_ms = 0;
+    lack->waited_ms +=
+        least(node->now_ms - most(from_ms, lack->seen_ms), periods(node, peer, GAP_PERIODS));
+    lack->seen_ms = node->now_ms;
+}
+
 /* now has the author, what is wanted of it, and what is there. */
-static void follow(const struct gossip_node *node, struct lack *lack, bool is_open,
-                   const struct lack *now)
+static void follow(const struct gossip_node *node, const struct peer *peer, struct lack *lack,
+                   bool is_open, const struct lack *now)
 {
     if (is_open && memcmp(lack->author, now->author, GOSSIP_ID_SIZE) == 0) {
         if (now->has > lack->has) {
             lack->has = now->has;
             lack->moved_ms = node->now_ms;
-            lack->offset = lack->seen = 0;
+            lack->offset = 0;
         }
-        lack->seen += lack->seen < SEEN_IF_STUCK;
-        lack->seen_ms = node->now_ms;
+        note_waiting(node, peer, lack,
+                     lack == &peer->holdings.ours ? node->pulls.pulled_ms
+                                                  : peer->holdings.advanced_ms);
         is_open = now->has < least(lack->seq, now->seq);
     }
     if (!is_open)
@@ -76,16 +92,16 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
 
     memcpy(now.author, id, GOSSIP_ID_SIZE);
     if (now.seq > have || memcmp(holdings->ours.author, id, GOSSIP_ID_SIZE) == 0)
-        follow(node, &holdings->ours, is_ours_open(node, &holdings->ours), &now);
+        follow(node, peer, &holdings->ours, is_ours_open(node, &holdings->ours), &now);
     /* A node without room asks for nothing. */
     if (node->space.is_read_only) {
         holdings->ours.moved_ms = node->now_ms;
-        holdings->ours.seen = 0;
+        holdings->ours.waited_ms = 0;
     }
     now.seq = is_cut ? 0 : have;
     now.has = has;
     if (now.seq > has || memcmp(holdings->theirs.author, id, GOSSIP_ID_SIZE) == 0)
-        follow(node, &holdings->theirs, is_theirs_open(node, peer), &now);
+        follow(node, peer, &holdings->theirs, is_theirs_open(node, peer), &now);
 }
 
 void lacks_end(struct peer *peer)
@@ -104,7 +120,7 @@ bool lacks_note_part(const struct gossip_node *node, struct peer *peer,
         return false;
     lack->offset = run->offset;
     lack->moved_ms = node->now_ms;
-    lack->seen = 0;
+    lack->waited_ms = 0;
     return true;
 }
 
@@ -113,7 +129,7 @@ static enum gossip_progress judge(const struct gossip_node *node, const struct p
 {
     uint64_t stuck_ms = periods(node, peer, STUCK_PERIODS);
 
-    if (lack->seen == SEEN_IF_STUCK &&
+    if (lack->waited_ms >= stuck_ms &&
         lack->seen_ms >= least(most(lack->moved_ms, others_ms) + stuck_ms,
                                lack->moved_ms + periods(node, peer, STUCK_AT_LAST_PERIODS)))
         return GOSSIP_PROGRESS_STUCK;
@@ -131,7 +147,7 @@ enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const stru
         return GOSSIP_PROGRESS_CAUGHT_UP;
     author = authors_get(&node->authors, lack.author);
     if (floor_is_taking(&node->floor) || (author != NULL && author_have(author) > lack.has))
-        lack.seen = 0;
+        lack.waited_ms = 0;
     return judge(node, peer, &lack, node->pulls.pulled_ms);
 }
 

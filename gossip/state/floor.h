@@ -113,8 +113,8 @@ struct lack {
     uint64_t offset; /* The furthest part of a run that has come since has grew. */
     uint64_t since_ms;
     uint64_t moved_ms;
-    uint64_t seen_ms; /* When an exchange last showed it, */
-    unsigned seen;    /* and how many have since moved_ms. */
+    uint64_t seen_ms;   /* When an exchange last showed it, */
+    uint64_t waited_ms; /* and for how long they have shown it without progress. */
 };
 
 /* A peer has pruned an event that we asked for: gap.c. state is never TAKING or UNABLE, which

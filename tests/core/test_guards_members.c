@@ -1173,12 +1173,47 @@ GUARD(events_that_never_come_are_called_stuck)
     lacks_note_part(n1, peer, &part);
     assert_int_equal(lacks_judge_ours(n1, peer), GOSSIP_PROGRESS_BEHIND);
 
-    /* The first exchange after a sleep proves nothing. */
     pass(n1, STORY_HOUR_MS);
     assert_int_equal(lacks_judge_theirs(n1, peer), GOSSIP_PROGRESS_FOLLOWING);
-    for (size_t i = 1; i <= 3; i++) {
-        lacks_note(n1, peer, unknown, 1, false);
-        assert_int_equal(lacks_judge_ours(n1, peer) == GOSSIP_PROGRESS_STUCK, i == 3);
+}
+
+/* An exchange after so many periods shows that n2 has an event that n1 lacks. */
+static bool is_stuck_after(uint64_t periods)
+{
+    static const uint8_t unknown[GOSSIP_ID_SIZE] = {1};
+
+    pass(n1, periods * n1->options.period_ms);
+    lacks_note(n1, peer_of(n1, n2), unknown, 1, false);
+    return lacks_judge_ours(n1, peer_of(n1, n2)) == GOSSIP_PROGRESS_STUCK;
+}
+
+GUARD(pause_is_not_taken_for_stuck)
+{
+    halt(2);
+    for (unsigned i = 0; i < 4; i++)
+        assert_false(is_stuck_after(0));
+    assert_false(is_stuck_after(3600));
+    for (unsigned i = 1; i <= 15; i++)
+        assert_int_equal(is_stuck_after(1), i == 15);
+
+    /* Nor if the author has long waited for its turn. */
+    lacks_end(peer_of(n1, n2));
+    for (unsigned i = 0; i < 100; i++) {
+        n1->pulls.pulled_ms = n1->now_ms;
+        assert_false(is_stuck_after(1));
+    }
+    assert_false(is_stuck_after(3600));
+
+    /* In a large cluster all exchanges are far apart. */
+    lacks_end(peer_of(n1, n2));
+    for (unsigned i = 1; i <= 3; i++)
+        assert_int_equal(is_stuck_after(100), i == 3);
+
+    /* Other authors hide it only for so long. */
+    lacks_end(peer_of(n1, n2));
+    for (unsigned i = 0; i <= 600; i++) {
+        n1->pulls.pulled_ms = n1->now_ms;
+        assert_int_equal(is_stuck_after(1), i == 600);
     }
 }
 
@@ -1222,6 +1257,7 @@ int main(void)
         GUARD_TEST(cut_names_each_value_that_it_takes_back),
         GUARD_TEST(cut_counts_the_values_that_it_cannot_name),
         GUARD_TEST(events_that_never_come_are_called_stuck),
+        GUARD_TEST(pause_is_not_taken_for_stuck),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
