@@ -195,6 +195,7 @@ struct peer {
     struct gossip_address saved;      /* The address in the store. */
     struct gossip_address advertised; /* Where it says that others reach it. Port 0: nowhere. */
     unsigned advertise;               /* So many more exchanges tell it ours. */
+    unsigned sought;                  /* Slow rounds that have asked where it is: addresses.c. */
 
     uint64_t boot_count;   /* From its last hello or welcome. */
     struct bucket told;    /* Limits how many addresses we try because this peer named them. */

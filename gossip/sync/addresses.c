@@ -13,6 +13,8 @@ enum {
     INTRODUCED_TO = 4,
     INTRODUCED_TO_IF_MANY = 1,
     MANY = 8,
+    /* So many slow rounds ask for a member, unless an address of it is tried before. */
+    SOUGHT_MAX = 8,
     ADDRESSES_SHOWN = 30, /* What fits into a datagram. */
     ENTRY_SIZE = GOSSIP_ID_SIZE + ADDRESS_SIZE,
 };
@@ -116,6 +118,8 @@ int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_a
 
     if (error >= 0)
         target->is_hearsay = false;
+    if (error >= 0 && peer != NO_PEER)
+        node->peers.items[peer]->sought = SOUGHT_MAX;
     if (error >= 0 && target->due_ms > soon && !target_is_spent(target)) {
         targets_stir(&node->peers);
         target->interval_ms = node->options.period_ms;
@@ -208,6 +212,7 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
         if (*ret_error < 0)
             return GOSSIP_DATAGRAM_NO_ROOM;
         target->is_hearsay = true;
+        node->peers.items[peer]->sought = SOUGHT_MAX;
         verdict = GOSSIP_DATAGRAM_ACCEPTED;
     }
     return verdict;
@@ -291,13 +296,21 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-/* Reports tell that such a member lives. So we ask for only about one of them each time. */
-static bool can_wait(struct gossip_node *node, const struct peer *peer)
+/* Reports tell that such a member lives. So we ask for only about one of them each time, but first
+ * try whether there is a direct way. */
+static bool can_wait(struct gossip_node *node, struct peer *peer)
 {
-    return absence_is_indirect(node, peer) && absence_settled_ms(node, peer) <= node->now_ms &&
-           (peer->state == GOSSIP_PEER_SILENT ||
-            node->greeter.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS) &&
-           random_below(&node->random, node->peers.count - node->peers.out_count) != 0;
+    if (!absence_is_indirect(node, peer) || absence_settled_ms(node, peer) > node->now_ms)
+        return false;
+    if (peer->state != GOSSIP_PEER_SILENT) {
+        if (node->greeter.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
+            return false;
+        if (peer->sought < SOUGHT_MAX) {
+            peer->sought++;
+            return false;
+        }
+    }
+    return random_below(&node->random, node->peers.count - node->peers.out_count) != 0;
 }
 
 int addresses_ask(struct gossip_node *node)
@@ -312,7 +325,7 @@ int addresses_ask(struct gossip_node *node)
     int error;
 
     for (uint32_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+        struct peer *peer = node->peers.items[i];
 
         if (peer->state == GOSSIP_PEER_ALIVE) {
             if (!liveness_leaves_to_gateway(node, peer) &&

@@ -1779,6 +1779,41 @@ GUARD(naming_an_address_again_brings_it_no_more_hellos)
     assert_int_equal(count_sent(n1, NULL, SENT_HELLO), GOSSIP_HELLOS_TOLD);
 }
 
+/* How many of so many slow rounds ask where a member is. */
+static size_t count_asks(size_t rounds)
+{
+    size_t count = 0;
+
+    n1->greeter.addresses_interval_ms = GOSSIP_HELLO_MAX_MS;
+    for (size_t i = 0; i < rounds; i++) {
+        lose_mail();
+        OK(addresses_ask(n1));
+        count += count_sent(n1, n2, MESSAGE_ADDRESSES);
+    }
+    return count;
+}
+
+GUARD(new_member_is_sought_until_an_address_is_told)
+{
+    for (int is_told = 0; is_case(is_told, 2); is_told++) {
+        const uint8_t *member;
+        struct peer *peer;
+
+        halt(2);
+        member = add_member(n1, 1, 0)->node;
+        peer = n1->peers.items[peers_find_node(&n1->peers, member)];
+        peer->reported.fresh_ms = UINT64_MAX;
+        if (is_told)
+            name_address(MESSAGE_ADDRESSES, member,
+                         (struct gossip_address){.ip = {0xfd}, .port = 1});
+        assert_int_equal(peer->sought > 0, is_told);
+        if (is_told)
+            continue;
+        assert_int_equal(count_asks(8), 8);
+        assert_in_range(count_asks(100), 1, 99);
+    }
+}
+
 GUARD(full_table_of_addresses_does_not_stop_the_node)
 {
     struct gossip_address address = {.ip = {0xfd}};
@@ -2154,6 +2189,7 @@ int main(void)
         GUARD_TEST(address_is_tried_only_if_it_can_help),
         GUARD_TEST(peer_can_make_us_try_only_so_many_addresses),
         GUARD_TEST(naming_an_address_again_brings_it_no_more_hellos),
+        GUARD_TEST(new_member_is_sought_until_an_address_is_told),
         GUARD_TEST(full_table_of_addresses_does_not_stop_the_node),
         GUARD_TEST(addresses_of_many_members_fit_a_datagram),
         GUARD_TEST(hearsay_is_not_passed_on),
