@@ -60,10 +60,19 @@ bool door_is_current(const struct gossip_node *node, const struct keyring_entry 
 }
 
 /* A node that does not answer may know only an older secret, or that of a renewal that has raced
- * with ours. So every other hello tries one of those. */
+ * with ours. Nearly all nodes have the oldest one, so its turn comes as often as the newest's. */
 const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned tries)
 {
-    return with_secret(&node->keyring, tries % 2 == 0 ? 0 : 1 + tries / 2 % node->keyring.count);
+    const struct keyring *keyring = &node->keyring;
+    size_t count = 0;
+
+    for (size_t i = 0; i < keyring->count; i++)
+        count += keyring->items[i]->has_secret;
+    if (count <= 2)
+        return with_secret(keyring, tries % 2);
+    return with_secret(keyring, tries % 3 == 0   ? 0
+                                : tries % 3 == 1 ? count - 1
+                                                 : 1 + tries / 3 % (count - 2));
 }
 
 const struct keyring_entry *door_show(const struct gossip_node *node,

@@ -429,6 +429,10 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         return GOSSIP_DATAGRAM_REFUSED;
     verdict = door_admit(node, entry, &certificate, &greeting->message, &datagram->address, &peer,
                          ret_error);
+    /* We lack the key that has certified the sender. Only our own hello gets us an update. */
+    if (verdict == GOSSIP_DATAGRAM_NO_ROOM && *ret_error >= 0 && !node->space.is_read_only &&
+        node->keyring.missed_generation > keyring_generation(&node->keyring))
+        *ret_error = greet_try(node, &datagram->address, true);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     if (peer_make_rings(node->peers.items[peer]) < 0)

@@ -540,6 +540,41 @@ static void restored_node_invites(struct story *story)
     end(story, 1);
 }
 
+/* The first node is set back to a time before the second, and before so many renewals. */
+static void undo_renewals(struct story *story, unsigned before_joining, unsigned after_joining)
+{
+    struct world *world = begin(story, 1);
+
+    story_back_up(world, 0);
+    for (unsigned i = 0; i < before_joining; i++)
+        assert_true(world_renew(world, 0));
+    assert_int_equal(world_invite(world, world_add_stopped(world), 0, 0), GOSSIP_OK);
+    world_start(world, 1);
+    settle(world);
+    for (unsigned i = 0; i < after_joining; i++)
+        renews(world, 0, i == 0 ? world_newest_key(world) : people.files[i - 1]);
+    settle(world);
+    world_stop(world, 0);
+    assert_true(world_restore(world, 0));
+    world_run(world, (10 + draw(20)) * STORY_MINUTE_MS);
+    world_start(world, 0);
+    world_run(world, 5 * GOSSIP_HELLO_MAX_MS);
+    assert_int_equal(gossip_generation(world_gossip(world, 0)), before_joining + after_joining);
+    end(story, before_joining + after_joining);
+}
+
+/* It has only the first secret, and no address. */
+static void restored_node_is_found_soon(struct story *story)
+{
+    undo_renewals(story, 0, 12);
+}
+
+/* Nor can it verify the certificate of the node that finds it. */
+static void restored_node_asks_a_newer_stranger(struct story *story)
+{
+    undo_renewals(story, 2, 0);
+}
+
 /* ---- Everything at once. ---- */
 
 static struct {
@@ -700,6 +735,8 @@ LONG_STORY(members_must_tell_their_version, 1)
 LONG_STORY(away_while_all_keys_change, 3)
 LONG_STORY(removed_while_all_keys_change, 3)
 STORY_OF_DISKS(restored_node_invites)
+STORY_OF_DISKS(restored_node_is_found_soon)
+STORY_OF_DISKS(restored_node_asks_a_newer_stranger)
 LONG_STORY(renewals_race, 3)
 LONG_STORY(stranger_offers_rival, 1)
 LONG_STORY(node_keeps_its_name, 3)
@@ -745,6 +782,8 @@ int main(int argc, char **argv)
         STORY_TEST(away_while_all_keys_change),
         STORY_TEST(removed_while_all_keys_change),
         STORY_TEST(restored_node_invites),
+        STORY_TEST(restored_node_is_found_soon),
+        STORY_TEST(restored_node_asks_a_newer_stranger),
         STORY_TEST(renewals_race),
         STORY_TEST(stranger_offers_rival),
         STORY_TEST(node_keeps_its_name),
