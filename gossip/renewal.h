@@ -21,7 +21,7 @@ int gossip_cluster_create_next(const struct gossip_cluster *cluster, struct goss
  * Makes next, from gossip_cluster_create_next(), the cluster's current key, and certifies all
  * members with it. Nodes that know of it admit nobody by an older key. It is durable, and on its
  * way to others, after the next gossip_run() that leaves the node able to write. Repeating the call
- * is harmless.
+ * is harmless. Keep the replaced keys: if a restore undoes renewals, repeat each in turn.
  *
  * Nodes of 0.1.0 cannot follow, so each member must have told its version: call
  * gossip_members_ask() and run the node first. With trusts_silent, members that have told nothing

@@ -102,7 +102,8 @@ bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, vo
                       struct json_logged *ret_logged);
 
 /* Read an answer: json_read_clock() the clock of json_clock(), json_read_traffic() the datagrams
- * and bytes sent of json_status(). */
+ * and bytes sent of json_status(), json_read_renewals() its renewals. */
+bool json_read_renewals(const char *data, size_t size, uint64_t *ret_count);
 bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, void *context);
 bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes);
 

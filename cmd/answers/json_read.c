@@ -216,6 +216,17 @@ bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, u
     return is_there;
 }
 
+bool json_read_renewals(const char *data, size_t size, uint64_t *ret_count)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    json_int_t count = 0;
+    bool is_there = json_unpack(object, "{sI}", "renewals", &count) == 0;
+
+    json_decref(object);
+    *ret_count = (uint64_t)count;
+    return is_there;
+}
+
 uint64_t json_read_files(const char *data, size_t size)
 {
     json_t *object = json_loadb(data, size, 0, NULL);

@@ -65,8 +65,7 @@ struct cluster_renewal {
     struct text next_path;
     struct gossip_cluster *present;
     struct gossip_cluster *next;
-    bool was_begun;                      /* An earlier command has saved next. */
-    char text[GOSSIP_IDENTITY_TEXT_MAX]; /* The key that the node was last asked about. */
+    char text[GOSSIP_IDENTITY_TEXT_MAX]; /* The key that was last sent or saved. */
     struct text answer;                  /* The node's last one. */
 };
 
@@ -89,7 +88,6 @@ static enum exit_code find_next(struct cluster_renewal *renewal)
         complain("renew: %s", complaint.text);
         return exit_for(error);
     }
-    renewal->was_begun = error >= 0;
     if (error == GOSSIP_ERR_NOT_FOUND)
         error = gossip_cluster_create_next(renewal->present, gossip_system_time(), &renewal->next);
     if (error == GOSSIP_ERR_LIMIT)
@@ -100,8 +98,9 @@ static enum exit_code find_next(struct cluster_renewal *renewal)
     return exit_for(error);
 }
 
-/* Writes the new key to a file of any directory, for the owner of the old file. */
-static enum exit_code save_as(const struct cluster_renewal *renewal, const char *path)
+/* Writes a key to a file of any directory, for the owner of the old file. */
+static enum exit_code save_as(struct cluster_renewal *renewal, const struct gossip_cluster *key,
+                              const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
     char *parent = strndup(path, (size_t)(name - path));
@@ -111,6 +110,7 @@ static enum exit_code save_as(const struct cluster_renewal *renewal, const char 
 
     if (code == EXIT_OK) {
         directory.owner = owner_of(renewal->path);
+        gossip_cluster_to_text(key, renewal->text);
         if (!directory_replace(&directory, name, renewal->text, strlen(renewal->text)))
             code = complain_of_system("cannot write", path,
                                       "check the disk and who may write there, and repeat the "
@@ -138,22 +138,77 @@ static enum exit_code ask_node(struct cluster_renewal *renewal, const struct gos
         directory);
 }
 
-/* A restore may have taken the present key from the node, which then cannot check the next one. */
-static enum exit_code repeat_last(struct cluster_renewal *renewal, const char *directory,
-                                  bool force)
+/* A renewal can be checked only with the one before it. So each replaced key but the first stays as
+ * KEYFILE.N, in case a restore takes the renewals from the only nodes that had them. */
+static char *name_replaced(const struct cluster_renewal *renewal, uint64_t generation)
 {
-    static const char field[] = "\"renewals\":";
-    uint32_t generation = renewal->present->renewal.generation;
-    const char *known;
-    enum exit_code code;
+    struct text path = {0};
 
-    if (generation == 0 || renewal->was_begun)
+    text_print(&path, "%s.%" PRIu64, renewal->path, generation);
+    if (path.failed) {
+        complain_of_system("cannot name the keys before", renewal->path, "free some memory");
+        text_clear(&path);
+    }
+    return path.data;
+}
+
+static enum exit_code keep_replaced(struct cluster_renewal *renewal)
+{
+    uint32_t generation = renewal->present->renewal.generation;
+    enum exit_code code;
+    char *path;
+
+    if (generation == 0)
         return EXIT_OK;
-    code = ask_node(renewal, renewal->present, directory, force, true);
-    known = code == EXIT_OK && renewal->answer.data ? strstr(renewal->answer.data, field) : NULL;
-    return known && strtoul(known + strlen(field), NULL, 10) < generation
-               ? ask_node(renewal, renewal->present, directory, force, false)
-               : code;
+    path = name_replaced(renewal, generation);
+    code = path ? save_as(renewal, renewal->present, path) : exit_for(GOSSIP_ERR_NOMEM);
+    free(path);
+    return code;
+}
+
+static enum exit_code repeat_replaced(struct cluster_renewal *renewal, uint64_t generation,
+                                      const char *directory, bool force)
+{
+    char *path = name_replaced(renewal, generation);
+    struct gossip_cluster *key = NULL;
+    struct complaint complaint;
+    int error = path ? node_files_cluster(path, false, &complaint, &key) : GOSSIP_ERR_NOMEM;
+    enum exit_code code = exit_for(error);
+
+    if (error == GOSSIP_ERR_NOT_FOUND) {
+        complain("renew: the node lacks renewal %" PRIu64 ", and %s is missing; let the node "
+                 "reach a member that has the renewal, or put that file back",
+                 generation, path);
+        code = EXIT_CONFIGURATION;
+    } else if (error >= 0) {
+        code = ask_node(renewal, key, directory, force, false);
+    } else if (path) {
+        complain("renew: %s", complaint.text);
+    }
+    gossip_cluster_destroy(key);
+    free(path);
+    return code;
+}
+
+/* Gives the node the renewals that it lacks, up to the present one. */
+static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char *directory,
+                                     bool force)
+{
+    uint32_t present = renewal->present->renewal.generation;
+    enum exit_code code;
+    uint64_t known;
+
+    if (present == 0)
+        return EXIT_OK;
+    code = ask(&(struct ask){.method = "GET", .path = "/v1/status", .answer = &renewal->answer},
+               directory);
+    /* A node that does not tell is too old to renew, and will say so. */
+    if (code != EXIT_OK ||
+        !json_read_renewals(renewal->answer.data, renewal->answer.size, &known) || known >= present)
+        return code;
+    while (code == EXIT_OK && ++known < present)
+        code = repeat_replaced(renewal, known, directory, force);
+    return code == EXIT_OK ? ask_node(renewal, renewal->present, directory, force, false) : code;
 }
 
 static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool json)
@@ -192,11 +247,13 @@ static enum exit_code renew_cluster(const struct command_line *line,
     if (code == EXIT_OK)
         code = find_next(&renewal);
     if (code == EXIT_OK)
-        code = repeat_last(&renewal, directory->path, options->force);
+        code = repeat_lacking(&renewal, directory->path, options->force);
     if (code == EXIT_OK)
         code = ask_node(&renewal, renewal.next, directory->path, options->force, true);
     if (code == EXIT_OK)
-        code = save_as(&renewal, renewal.next_path.data);
+        code = keep_replaced(&renewal);
+    if (code == EXIT_OK)
+        code = save_as(&renewal, renewal.next, renewal.next_path.data);
     if (code == EXIT_OK)
         code = ask_node(&renewal, renewal.next, directory->path, options->force, false);
     if (code == EXIT_OK && rename(renewal.next_path.data, renewal.path) < 0)

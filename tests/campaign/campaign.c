@@ -269,7 +269,7 @@ static void perform(struct campaign *campaign, const struct action *action)
         campaign->coverage.node_keys += operator_renew_node(campaign, node);
         break;
     case ACTION_RENEW_CLUSTER:
-        campaign->coverage.cluster_keys += world_renew(world, node);
+        campaign->coverage.cluster_keys += world_renew_again(world, node);
         break;
     case ACTION_BACKUP_STORE:
         world_back_up_store(world, node);

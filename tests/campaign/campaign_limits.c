@@ -48,14 +48,25 @@ void limits_draw(struct campaign *campaign, unsigned node)
         world_limit(campaign->world, node, &limits[splitmix_below(&lots, DRAWN)]);
 }
 
+static int evict_rogue(struct world *world, unsigned node)
+{
+    return gossip_evict(world_gossip(world, node), world->rogue->identity->key,
+                        world_newest_key(world));
+}
+
 /* Only once the others have agreed in spite of it. It has overstepped, or is unheard by now. */
 bool limits_evict_liar(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
+    int error;
 
-    if (!campaign->plan->has_limits || campaign->wrongs.kinds != 0 ||
-        gossip_evict(world_gossip(world, node), world->rogue->identity->key,
-                     world_newest_key(world)) < 0)
+    if (!campaign->plan->has_limits || campaign->wrongs.kinds != 0)
+        return false;
+    error = evict_rogue(world, node);
+    /* The command says so: a restore has undone renewals. */
+    if (error == GOSSIP_ERR_RENEWED && world_renew_again(world, node))
+        error = evict_rogue(world, node);
+    if (error < 0)
         return false;
     world_note_expired(&world->nodes[node]);
     return true;

@@ -185,7 +185,7 @@ static bool dismiss(struct campaign *campaign, unsigned node)
     struct world *world = campaign->world;
     struct gossip *gossip = world_gossip(world, node);
 
-    return campaign->plan->is_joint && (world->eviction_count > 0 || world->renewed != NULL) &&
+    return campaign->plan->is_joint && (world->eviction_count > 0 || world->renewed_count > 0) &&
            host_alarm_count(gossip) > 0 &&
            gossip_alarms_dismiss(gossip, world_newest_key(world)) > 0;
 }
@@ -204,8 +204,7 @@ static bool renew_at(struct world *world, unsigned behind, unsigned ahead)
     return world_takes_part(world, behind) && world_takes_part(world, ahead) &&
            gossip_generation(world_gossip(world, behind)) <
                world_identity(world, ahead)->renewal.generation &&
-           gossip_renew_cluster(world_gossip(world, behind), world_newest_key(world), true) >= 0 &&
-           world_renew(world, behind);
+           world_renew_again(world, behind);
 }
 
 /* A node is alone: it has only a secret that others have lost, to a restore or a full disk; or it
@@ -229,7 +228,7 @@ static bool renew_again(struct campaign *campaign, unsigned node)
 static bool remove_left(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
-    bool is_named = world->renewed != NULL && return_is_known_as_left(world, node) &&
+    bool is_named = world->renewed_count > 0 && return_is_known_as_left(world, node) &&
                     is_advised(world, node, "alone: ");
 
     campaign->nodes[node].is_out =

@@ -76,14 +76,36 @@ class RenewTest(MembersFixture):
         self.assertFalse(os.path.exists(self.key + ".next"))
         self.add("b")
 
-    def test_undone_by_a_restore(self):
+    def undo_renewals(self, count):
         self.do("a", "backup", self.path("backup"))
-        self.do("a", "renew", "cluster")
+        for _ in range(count):
+            self.do("a", "renew", "cluster")
         self.down("a")
         os.replace(self.path("backup"), self.path("a/store.db"))
         self.up("a")
         self.renewed("a", 0)
+
+    def test_undone_by_a_restore(self):
+        self.undo_renewals(1)
         self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 2)
+        self.add("b")
+
+    def test_several_undone_by_a_restore(self):
+        self.undo_renewals(3)
+        self.assertEqual(os.stat(self.key + ".2").st_mode & 0o777, 0o600)
+        self.check(self.call("a", "invite"), CONFIGURATION, err="gossip renew cluster")
+        os.rename(self.key + ".2", self.path("away"))
+        self.check(self.call("a", "renew", "cluster"), CONFIGURATION, err="cluster.key.2")
+        os.rename(self.path("away"), self.key + ".2")
+        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 4)
+        self.add("b")
+        self.renewed("b", 4)
+
+    def test_undone_and_interrupted(self):
+        self.undo_renewals(3)
+        os.rename(self.key, self.key + ".next")
+        shutil.copy(self.key + ".2", self.key)
+        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 3)
         self.add("b")
 
     def renew_b(self, *how):

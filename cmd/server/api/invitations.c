@@ -62,7 +62,8 @@ static void answer_unable(struct api_response *response, int error)
             response, 403, EXIT_CONFIGURATION,
             "the key of --cluster, or else cluster.key in the node's directory, is not the "
             "cluster's current key",
-            "replace the file, or invite where the key was renewed");
+            "replace the file, or invite where the key was renewed; if a restore has undone "
+            "renewals, run `gossip renew cluster`");
     else if (error == GOSSIP_ERR_FULL)
         api_answer_error(response, 507, EXIT_NO, FULL_DISK, FULL_DISK_REMEDY);
     else

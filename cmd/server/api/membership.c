@@ -28,9 +28,11 @@ static void answer_refusal(struct api_response *response, int error)
                          "`gossip status --json` shows the public key of this node's cluster");
         break;
     case GOSSIP_ERR_RENEWED:
-        api_answer_error(response, 403, EXIT_CONFIGURATION,
-                         "the cluster's key has been renewed since; nothing was changed",
-                         "name the file that the last `gossip renew cluster` has written");
+        api_answer_error(
+            response, 403, EXIT_CONFIGURATION,
+            "the file does not have the key that is current at this node; nothing was changed",
+            "name the file that the last `gossip renew cluster` has written; if a restore has "
+            "undone renewals, run that command again");
         break;
     case GOSSIP_ERR_LEFT:
         api_answer_error(response, 403, EXIT_PERMISSION,

@@ -257,7 +257,9 @@ void world_destroy(struct world *world)
     checker_destroy(world->checker);
     virtual_network_destroy(world->network);
     gossip_cluster_destroy(world->cluster);
-    gossip_cluster_destroy(world->renewed);
+    for (size_t i = 0; i < world->renewed_count; i++)
+        gossip_cluster_destroy(world->renewed[i]);
+    free(world->renewed);
     free(world->evictions);
     free(world->nodes);
     free(world->heap);

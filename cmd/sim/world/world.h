@@ -427,6 +427,9 @@ bool world_renew(struct world *world, unsigned told);
 bool world_admit(struct world *world, unsigned node, unsigned told);
 bool world_take_floor(struct world *world, unsigned giver, unsigned told);
 
+/* As world_renew(), but first repeats the renewals that told lacks, as the command does. */
+bool world_renew_again(struct world *world, unsigned told);
+
 /* Whether it was evicted or removed. */
 bool world_is_evicted(const struct world *world, unsigned node);
 

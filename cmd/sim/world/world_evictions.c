@@ -100,7 +100,7 @@ static void tell_eviction(struct world_node *node, const struct eviction *evicti
 
 const struct gossip_cluster *world_newest_key(const struct world *world)
 {
-    return world->renewed != NULL ? world->renewed : world->cluster;
+    return world->renewed_count > 0 ? world->renewed[world->renewed_count - 1] : world->cluster;
 }
 
 static struct eviction *add_eviction(struct world *world)
@@ -226,14 +226,27 @@ bool world_renew(struct world *world, unsigned told)
         gossip_cluster_destroy(next);
         return false;
     }
-    if (world->checker != NULL && world->renewed == NULL) /* Later identities lack it. */
+    if (world->checker != NULL && world->renewed_count == 0) /* Later identities lack it. */
         checker_renewed(world->checker, world->cluster->gate);
-    gossip_cluster_destroy(world->renewed);
-    world->renewed = next;
+    *ROOM_ADD(world->renewed, world->renewed_count, world->renewed_capacity) = next;
     if (world->checker != NULL)
         checker_renewed(world->checker, next->gate);
     world_wake(world, node);
     return true;
+}
+
+bool world_renew_again(struct world *world, unsigned told)
+{
+    struct world_node *node = &world->nodes[told];
+
+    if (!can_be_told(node))
+        return false;
+    for (size_t i = gossip_generation(node->gossip); i < world->renewed_count; i++) {
+        if (gossip_renew_cluster(node->gossip, world->renewed[i], true) < 0)
+            return false;
+        world_wake(world, node);
+    }
+    return world_renew(world, told);
 }
 
 bool world_admit(struct world *world, unsigned number, unsigned told)

@@ -179,7 +179,9 @@ struct world {
     uint64_t now_ms;
     struct trace trace;
     struct gossip_cluster *cluster;
-    struct gossip_cluster *renewed; /* The newest key of the cluster; NULL: the first one. */
+    struct gossip_cluster **renewed; /* The keys after the first one. */
+    size_t renewed_count;
+    size_t renewed_capacity;
     struct virtual_network *network;
     struct checker *checker;
     struct rogue *rogue; /* NULL: there is none. */
