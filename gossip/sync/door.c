@@ -71,7 +71,7 @@ const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned
     if (count <= 2)
         return with_secret(keyring, tries % 2);
     return with_secret(keyring, tries % 3 == 0   ? 0
-                                : tries % 3 == 1 ? count - 1
+                                : tries % 3 == 2 ? count - 1
                                                  : 1 + tries / 3 % (count - 2));
 }
 

@@ -4,6 +4,7 @@
  */
 #include "tests/core/halted.h"
 
+#include "cmd/sim/world/world_state.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
@@ -1779,6 +1780,25 @@ GUARD(naming_an_address_again_brings_it_no_more_hellos)
     assert_int_equal(count_sent(n1, NULL, SENT_HELLO), GOSSIP_HELLOS_TOLD);
 }
 
+/* A hello back is the second try. With the oldest secret it would cost an update for each renewal.
+ */
+GUARD(hellos_try_the_secret_before_the_oldest)
+{
+    static const uint32_t generations[] = {4, 3, 0, 4, 2, 0, 4, 1, 0, 4, 3};
+    const struct gossip_cluster *cluster;
+    int error = GOSSIP_OK;
+
+    halt(1);
+    cluster = world_newest_key(halted_world);
+    for (uint8_t i = 1; i <= 4; i++) {
+        cluster = make_renewed(cluster, i);
+        assert_int_equal(renewals_take(n1, &cluster->renewal, cluster->gate, &error),
+                         GOSSIP_DATAGRAM_ACCEPTED);
+    }
+    for (unsigned i = 0; i < sizeof(generations) / sizeof(*generations); i++)
+        assert_int_equal(door_choose(n1, i)->renewal.generation, generations[i]);
+}
+
 /* How many of so many slow rounds ask where a member is. */
 static size_t count_asks(size_t rounds)
 {
@@ -2189,6 +2209,7 @@ int main(void)
         GUARD_TEST(address_is_tried_only_if_it_can_help),
         GUARD_TEST(peer_can_make_us_try_only_so_many_addresses),
         GUARD_TEST(naming_an_address_again_brings_it_no_more_hellos),
+        GUARD_TEST(hellos_try_the_secret_before_the_oldest),
         GUARD_TEST(new_member_is_sought_until_an_address_is_told),
         GUARD_TEST(full_table_of_addresses_does_not_stop_the_node),
         GUARD_TEST(addresses_of_many_members_fit_a_datagram),
