@@ -140,7 +140,7 @@ static const struct {
      "  node.key.next     the new key of an interrupted join or renew\n"
      "  cluster.key       at the first node of a cluster: admits and evicts nodes; keep it\n"
      "                    safe\n"
-     "  cluster.key.N     the key of renewal N; keep it with cluster.key\n"
+     "  cluster.key.renewals  the earlier renewals of that key; keep it with the key\n"
      "  store.db          everything the node knows, an SQLite database; store.db-wal is its\n"
      "                    log\n"
      "  store.db.side     shows that store.db was set back; no backup has it\n"

@@ -15,6 +15,8 @@
 #include "cmd/client/files.h"
 #include "cmd/server/invite/guest.h"
 #include "cmd/verbs/ask.h"
+#include "gossip/base/hex.h"
+#include "gossip/base/typed.h"
 #include "gossip/library/host.h"
 
 enum { EXPLANATION_SIZE = 1024, KEY_ROOM = 16384 };
@@ -65,7 +67,9 @@ struct cluster_renewal {
     struct text next_path;
     struct gossip_cluster *present;
     struct gossip_cluster *next;
-    char text[GOSSIP_IDENTITY_TEXT_MAX]; /* The key that was last sent or saved. */
+    struct text earlier_path;
+    struct renewal *earlier; /* By generation, up to the present one; all 0 where none is known. */
+    char text[GOSSIP_IDENTITY_TEXT_MAX]; /* The key that the node was last asked about. */
     struct text answer;                  /* The node's last one. */
 };
 
@@ -98,8 +102,8 @@ static enum exit_code find_next(struct cluster_renewal *renewal)
     return exit_for(error);
 }
 
-/* Writes a key to a file of any directory, for the owner of the old file. */
-static enum exit_code save_as(struct cluster_renewal *renewal, const struct gossip_cluster *key,
+/* Writes a file of any directory, for the owner of the old key. */
+static enum exit_code save_as(const struct cluster_renewal *renewal, const char *text,
                               const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
@@ -110,8 +114,7 @@ static enum exit_code save_as(struct cluster_renewal *renewal, const struct goss
 
     if (code == EXIT_OK) {
         directory.owner = owner_of(renewal->path);
-        gossip_cluster_to_text(key, renewal->text);
-        if (!directory_replace(&directory, name, renewal->text, strlen(renewal->text)))
+        if (!directory_replace(&directory, name, text, strlen(text)))
             code = complain_of_system("cannot write", path,
                                       "check the disk and who may write there, and repeat the "
                                       "command");
@@ -138,61 +141,97 @@ static enum exit_code ask_node(struct cluster_renewal *renewal, const struct gos
         directory);
 }
 
-/* A renewal can be checked only with the one before it. So each replaced key but the first stays as
- * KEYFILE.N, in case a restore takes the renewals from the only nodes that had them. */
-static char *name_replaced(const struct cluster_renewal *renewal, uint64_t generation)
+/* A renewal can be checked only with the one before it, and a restore may take that one from the
+ * only nodes that had it. So KEYFILE.renewals has the earlier ones, as lines of hex. They are no
+ * secret. KEYFILE itself cannot have them, because 0.3.0 refuses new lines there. */
+static enum exit_code read_earlier(struct cluster_renewal *renewal)
 {
-    struct text path = {0};
+    uint32_t present = renewal->present->renewal.generation;
+    enum exit_code code = EXIT_OK;
+    char line[4 * RENEWAL_SIZE];
+    const char *path;
+    FILE *file;
 
-    text_print(&path, "%s.%" PRIu64, renewal->path, generation);
-    if (path.failed) {
-        complain_of_system("cannot name the keys before", renewal->path, "free some memory");
-        text_clear(&path);
+    text_print(&renewal->earlier_path, "%s.renewals", renewal->path);
+    path = renewal->earlier_path.data;
+    renewal->earlier = calloc(present + 1, sizeof(*renewal->earlier));
+    if (renewal->earlier_path.failed || renewal->earlier == NULL)
+        return complain_of_system("cannot read", renewal->path, "free some memory");
+    renewal->earlier[present] = renewal->present->renewal;
+    file = fopen(path, "re");
+    if (file == NULL)
+        return errno == ENOENT ? EXIT_OK
+                               : complain_of_system("cannot read", path, "check its permissions");
+    for (size_t number = 1; code == EXIT_OK && fgets(line, sizeof(line), file); number++) {
+        uint8_t bytes[RENEWAL_SIZE];
+        struct renewal read;
+        struct typed typed;
+        const char *digits;
+        size_t size;
+
+        typed_begin(&typed, line, strlen(line));
+        if (!typed_next(&typed, &digits, &size))
+            continue;
+        if (size != 2 * sizeof(bytes) || !hex_read(digits, sizeof(bytes), bytes) ||
+            !renewal_read(gossip_crypto_sodium(), bytes, sizeof(bytes), &read)) {
+            complain(
+                "renew: line %zu of %s is no renewal; put your copy back, or move the file away",
+                number, path);
+            code = EXIT_CONFIGURATION;
+        } else if (read.generation < present) {
+            renewal->earlier[read.generation] = read;
+        }
     }
-    return path.data;
-}
-
-static enum exit_code keep_replaced(struct cluster_renewal *renewal)
-{
-    uint32_t generation = renewal->present->renewal.generation;
-    enum exit_code code;
-    char *path;
-
-    if (generation == 0)
-        return EXIT_OK;
-    path = name_replaced(renewal, generation);
-    code = path ? save_as(renewal, renewal->present, path) : exit_for(GOSSIP_ERR_NOMEM);
-    free(path);
+    if (code == EXIT_OK && ferror(file))
+        code = complain_of_system("cannot read", path, "look at the disk");
+    fclose(file);
     return code;
 }
 
-static enum exit_code repeat_replaced(struct cluster_renewal *renewal, uint64_t generation,
-                                      const char *directory, bool force)
+static enum exit_code save_earlier(const struct cluster_renewal *renewal)
 {
-    char *path = name_replaced(renewal, generation);
-    struct gossip_cluster *key = NULL;
-    struct complaint complaint;
-    int error = path ? node_files_cluster(path, false, &complaint, &key) : GOSSIP_ERR_NOMEM;
-    enum exit_code code = exit_for(error);
+    struct text lines = {0};
+    enum exit_code code = EXIT_OK;
 
-    if (error == GOSSIP_ERR_NOT_FOUND) {
-        complain("renew: the node lacks renewal %" PRIu64 ", and %s is missing; let the node "
-                 "reach a member that has the renewal, or put that file back",
-                 generation, path);
-        code = EXIT_CONFIGURATION;
-    } else if (error >= 0) {
-        code = ask_node(renewal, key, directory, force, false);
-    } else if (path) {
-        complain("renew: %s", complaint.text);
+    for (uint32_t i = 1; i <= renewal->present->renewal.generation; i++) {
+        if (renewal->earlier[i].generation == 0)
+            continue;
+        text_add_hex(&lines, renewal->earlier[i].bytes, RENEWAL_SIZE);
+        text_add(&lines, "\n");
     }
-    gossip_cluster_destroy(key);
-    free(path);
+    if (lines.failed)
+        code = complain_of_system("cannot write", renewal->earlier_path.data, "free some memory");
+    else if (lines.size > 0)
+        code = save_as(renewal, lines.data, renewal->earlier_path.data);
+    text_clear(&lines);
     return code;
 }
 
-/* Gives the node the renewals that it lacks, up to the present one. */
-static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char *directory,
-                                     bool force)
+static enum exit_code repeat_earlier(struct cluster_renewal *renewal, uint64_t generation,
+                                     const char *directory)
+{
+    char digits[2 * RENEWAL_SIZE + 1];
+
+    if (renewal->earlier[generation].generation == 0) {
+        complain("renew: the node lacks renewal %" PRIu64 ", and %s does not have it; let the "
+                 "node reach a member that has it, put your copy of that file back, or give the "
+                 "node a new key with `gossip recover --new-key`",
+                 generation, renewal->earlier_path.data);
+        return EXIT_CONFIGURATION;
+    }
+    hex_write(renewal->earlier[generation].bytes, RENEWAL_SIZE, digits);
+    text_clear(&renewal->answer);
+    return ask(&(struct ask){.method = "POST",
+                             .path = "/v1/renew",
+                             .arguments = {{"force", "1"}, {"earlier", digits}},
+                             .retry_ms = ASK_RETRY_MS,
+                             .answer = &renewal->answer},
+               directory);
+}
+
+/* Gives the node the renewals that it lacks, up to the present one. They have happened, so no
+ * silent member stops them. */
+static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char *directory)
 {
     uint32_t present = renewal->present->renewal.generation;
     enum exit_code code;
@@ -207,8 +246,13 @@ static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char
         !json_read_renewals(renewal->answer.data, renewal->answer.size, &known) || known >= present)
         return code;
     while (code == EXIT_OK && ++known < present)
-        code = repeat_replaced(renewal, known, directory, force);
-    return code == EXIT_OK ? ask_node(renewal, renewal->present, directory, force, false) : code;
+        code = repeat_earlier(renewal, known, directory);
+    if (code == EXIT_OK)
+        code = ask_node(renewal, renewal->present, directory, true, false);
+    if (code == EXIT_OK)
+        complain("renew: the node lacked renewals, so it may lack evictions too; look at `gossip "
+                 "members`, and if you must evict somebody again, renew once more afterwards");
+    return code;
 }
 
 static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool json)
@@ -232,6 +276,9 @@ static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool j
         text_add_escaped(&text, renewal->path, strlen(renewal->path), TEXT_ESCAPE_TERMINAL);
         text_add(&text, " has them: replace your other copies, which admit nobody at members that "
                         "have the renewal\n");
+        if (generation > 1)
+            text_add(&text,
+                     "keep the file that ends in .renewals with each copy; it is no secret\n");
     }
     return output_print(&text);
 }
@@ -247,13 +294,15 @@ static enum exit_code renew_cluster(const struct command_line *line,
     if (code == EXIT_OK)
         code = find_next(&renewal);
     if (code == EXIT_OK)
-        code = repeat_lacking(&renewal, directory->path, options->force);
+        code = read_earlier(&renewal);
+    if (code == EXIT_OK)
+        code = repeat_lacking(&renewal, directory->path);
     if (code == EXIT_OK)
         code = ask_node(&renewal, renewal.next, directory->path, options->force, true);
     if (code == EXIT_OK)
-        code = keep_replaced(&renewal);
+        code = save_earlier(&renewal);
     if (code == EXIT_OK)
-        code = save_as(&renewal, renewal.next, renewal.next_path.data);
+        code = save_as(&renewal, renewal.text, renewal.next_path.data);
     if (code == EXIT_OK)
         code = ask_node(&renewal, renewal.next, directory->path, options->force, false);
     if (code == EXIT_OK && rename(renewal.next_path.data, renewal.path) < 0)
@@ -265,6 +314,8 @@ static enum exit_code renew_cluster(const struct command_line *line,
     gossip_cluster_destroy(renewal.next);
     gossip_cluster_destroy(renewal.present);
     text_clear(&renewal.next_path);
+    text_clear(&renewal.earlier_path);
+    free(renewal.earlier);
     text_clear(&renewal.answer);
     free(renewal.path);
     return code;

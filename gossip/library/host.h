@@ -125,6 +125,11 @@ int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster
                         bool trusts_silent);
 int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_silent);
 
+/* Takes a renewal whose key was replaced since. Its secret comes with the next one. FORGED, and the
+ * errors of gossip_renew_cluster(). */
+int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE],
+                       bool trusts_silent);
+
 /* Whether this node can give up its key without losing events. Errors as of
  * gossip_renew_identity(). */
 int renew_check_node(const struct gossip *gossip);

@@ -132,6 +132,22 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
     return error < 0 ? error : tell_peers(gossip, next->renewal.generation);
 }
 
+int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE], bool trusts_silent)
+{
+    struct gossip_cluster earlier = {0};
+    int error = check_writable(gossip);
+
+    if (error < 0)
+        return error;
+    if (!renewal_read(gossip->node->crypto, bytes, RENEWAL_SIZE, &earlier.renewal))
+        return GOSSIP_ERR_FORGED;
+    memcpy(earlier.key, gossip->node->identity->cluster, GOSSIP_KEY_SIZE);
+    error = renew_check_cluster(gossip, &earlier, trusts_silent);
+    if (error >= 0)
+        error = service_take_record(gossip, bytes, RENEWAL_SIZE);
+    return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
+}
+
 /* ---- The node's key. ---- */
 
 uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])

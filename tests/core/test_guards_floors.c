@@ -107,7 +107,6 @@ GUARD(floor_stays_forced_until_the_member_has_caught_up)
     }
 }
 
-/* A full node is made again at each batch that it cannot save, and keeps only what lasts. */
 GUARD(lists_are_applied_once_for_each_floor)
 {
     const struct applied *applied;

@@ -11,6 +11,7 @@ import socket
 import subprocess
 import sys
 import unittest
+from pathlib import Path
 
 from fixture import (CONFIGURATION, GOSSIP, LOCKED, NO, OK, PATIENCE, TIMED_OUT, VECTORS, gossip,
                      wait_until)
@@ -80,32 +81,81 @@ class RenewTest(MembersFixture):
         self.do("a", "backup", self.path("backup"))
         for _ in range(count):
             self.do("a", "renew", "cluster")
+        self.put_backup_back()
+
+    def put_backup_back(self):
         self.down("a")
         os.replace(self.path("backup"), self.path("a/store.db"))
         self.up("a")
         self.renewed("a", 0)
 
+    def renew_again(self):
+        result = self.call("a", "renew", "cluster")
+        self.assertEqual(result.code, OK, result)
+        self.assertIn("may lack evictions", result.err)
+
+    def test_eviction_undone_with_the_renewals(self):
+        """The silent thief stops only the new renewal, so it can be evicted before that."""
+        self.add("thief")
+        self.down("thief")
+        self.do("a", "backup", self.path("backup"))
+        self.do("a", "evict", "thief")
+        self.do("a", "renew", "cluster")
+        self.do("a", "renew", "cluster")
+        self.put_backup_back()
+        self.check(self.call("a", "evict", "thief"), CONFIGURATION, err="renew again")
+        result = self.call("a", "renew", "cluster")
+        self.assertEqual(result.code, TIMED_OUT, result)
+        self.assertIn("may lack evictions", result.err)
+        self.do("a", "evict", "thief")
+        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 3)
+
     def test_undone_by_a_restore(self):
         self.undo_renewals(1)
-        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 2)
+        self.renew_again()
+        self.renewed("a", 2)
         self.add("b")
 
     def test_several_undone_by_a_restore(self):
         self.undo_renewals(3)
-        self.assertEqual(os.stat(self.key + ".2").st_mode & 0o777, 0o600)
+        earlier = Path(self.key + ".renewals")
+        first, second = earlier.read_text().split()
         self.check(self.call("a", "invite"), CONFIGURATION, err="gossip renew cluster")
-        os.rename(self.key + ".2", self.path("away"))
-        self.check(self.call("a", "renew", "cluster"), CONFIGURATION, err="cluster.key.2")
-        os.rename(self.path("away"), self.key + ".2")
-        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 4)
+        earlier.unlink()
+        self.check(self.call("a", "renew", "cluster"), CONFIGURATION,
+                   err="cluster.key.renewals does not have it")
+        for text, error in ((first + "\nmy notes\n", "line 2"),
+                            (first[:-8] + "00000000\n" + second, "no renewal of this cluster")):
+            earlier.write_text(text)
+            self.check(self.call("a", "renew", "cluster"), CONFIGURATION, err=error)
+            self.assertEqual(earlier.read_text(), text)
+        self.renewed("a", 0)
+        earlier.write_bytes(("\ufeff%s\r\n\r\n%s" % (first, second)).encode())
+        self.renew_again()
+        self.assertEqual(len(earlier.read_text().split()), 3)
         self.add("b")
         self.renewed("b", 4)
 
+    def test_no_replaced_secret_stays(self):
+        replaced = []
+        for _ in range(3):
+            replaced += [line.split()[1] for line in Path(self.key).read_text().splitlines()
+                         if line.startswith("seed ")]
+            self.do("a", "renew", "cluster")
+        left = "".join(path.read_text() for path in Path(self.path("a")).glob("cluster.key*"))
+        self.assertEqual([seed in left for seed in replaced], [False] * 3)
+
     def test_undone_and_interrupted(self):
-        self.undo_renewals(3)
+        self.do("a", "backup", self.path("backup"))
+        self.do("a", "renew", "cluster")
+        self.do("a", "renew", "cluster")
+        old_key = shutil.copy(self.key, self.path("old.key"))
+        self.do("a", "renew", "cluster")
+        self.put_backup_back()
         os.rename(self.key, self.key + ".next")
-        shutil.copy(self.key + ".2", self.key)
-        self.assertEqual(self.lines("a", "renew", "cluster")[0]["renewals"], 3)
+        os.rename(old_key, self.key)
+        self.renew_again()
+        self.renewed("a", 3)
         self.add("b")
 
     def renew_b(self, *how):

@@ -32,7 +32,7 @@ static void answer_refusal(struct api_response *response, int error)
             response, 403, EXIT_CONFIGURATION,
             "the file does not have the key that is current at this node; nothing was changed",
             "name the file that the last `gossip renew cluster` has written; if a restore has "
-            "undone renewals, run that command again");
+            "undone renewals, renew again");
         break;
     case GOSSIP_ERR_LEFT:
         api_answer_error(response, 403, EXIT_PERMISSION,

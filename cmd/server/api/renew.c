@@ -2,11 +2,13 @@
 #include "cmd/server/api/state.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/server/api/wait.h"
+#include "gossip/base/hex.h"
 #include "gossip/library/host.h"
 #include "gossip/membership.h"
 
@@ -42,6 +44,10 @@ static void answer_refusal(struct api_response *response, int error)
     if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 400, EXIT_CONFIGURATION, "the body is no renewed cluster key",
                          "`gossip renew cluster` makes one");
+    else if (error == GOSSIP_ERR_FORGED)
+        api_answer_error(response, 400, EXIT_CONFIGURATION,
+                         "the earlier one is no renewal of this cluster's current key",
+                         "put your copy of cluster.key.renewals back");
     else if (error == GOSSIP_ERR_FOREIGN || error == GOSSIP_ERR_RENEWED)
         api_answer_error(response, 403, EXIT_CONFIGURATION,
                          "the file does not have this cluster's current key; nothing was changed",
@@ -76,11 +82,26 @@ static int renew(struct gossip *gossip, const struct api_request *request, bool 
     return error;
 }
 
+static int take_earlier(struct gossip *gossip, const char *digits, bool force)
+{
+    uint8_t bytes[RENEWAL_SIZE];
+    int error = strlen(digits) == 2 * sizeof(bytes) && hex_read(digits, sizeof(bytes), bytes)
+                    ? renew_take_earlier(gossip, bytes, force)
+                    : GOSSIP_ERR_FORGED;
+
+    if (error == GOSSIP_ERR_RENEWED)
+        return GOSSIP_ERR_FORGED;
+    return error < 0 ? error : service_save(gossip);
+}
+
 void api_handle_renew(struct api *api, const struct subject *subject,
                       const struct api_request *request, struct api_response *response)
 {
     bool force = api_is_set(request, "force");
-    int error = renew(subject->gossip, request, force);
+    bool is_check = api_is_set(request, "check");
+    const char *earlier = is_check ? NULL : api_argument(request, "earlier");
+    int error = earlier ? take_earlier(subject->gossip, earlier, force)
+                        : renew(subject->gossip, request, force);
 
     if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
         gossip_members_ask(subject->gossip);
@@ -92,7 +113,7 @@ void api_handle_renew(struct api *api, const struct subject *subject,
             text_print(&response->body, "%" PRIu32 "\n", gossip_generation(subject->gossip));
         else
             json_count("renewals", gossip_generation(subject->gossip), &response->body);
-        if (api_is_set(request, "check"))
+        if (is_check || earlier)
             api_answer(response, request->plain);
         else
             api_answer_revoked(api, subject, request, response);

@@ -199,6 +199,7 @@ const struct route routes[] = {
     {ROUTE("POST", "/v1/renew", "renew", "Makes a renewed key the cluster's current one."),
      SLOW,
      .parameters = TAKES(FLAG("check", "change nothing"),
+                         TEXT("earlier", "instead of a body: a line of cluster.key.renewals"),
                          FLAG("force", "also if members have not told their version")),
      .body = "the cluster's renewed key", .answer = "{renewals:integer}|{renewals:integer,lacking:[string]}",
      .handle = api_handle_renew},

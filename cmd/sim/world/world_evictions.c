@@ -9,6 +9,7 @@
 #include "cmd/base/allocate.h"
 #include "gossip/format/archive.h"
 #include "gossip/library/admit.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
@@ -242,7 +243,11 @@ bool world_renew_again(struct world *world, unsigned told)
     if (!can_be_told(node))
         return false;
     for (size_t i = gossip_generation(node->gossip); i < world->renewed_count; i++) {
-        if (gossip_renew_cluster(node->gossip, world->renewed[i], true) < 0)
+        const struct gossip_cluster *key = world->renewed[i];
+
+        if ((i + 1 < world->renewed_count
+                 ? renew_take_earlier(node->gossip, key->renewal.bytes, true)
+                 : gossip_renew_cluster(node->gossip, key, true)) < 0)
             return false;
         world_wake(world, node);
     }
