@@ -488,6 +488,7 @@ void json_status(const struct subject *subject, struct text *ret_text)
     put_floor(ret_text, "floor", subject);
     put_pruning(ret_text, "pruning", subject);
     json_put_number(ret_text, "renewals", gossip_generation(subject->gossip));
+    json_put_number(ret_text, "renewals_held", renew_count_held(subject->gossip));
     if (subject->transport) {
         subject->transport->ops->stats(subject->transport, &carried);
         json_put_row(ret_text, "transport", transport_fields, &carried);

@@ -102,10 +102,18 @@ bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, vo
                       struct json_logged *ret_logged);
 
 /* Read an answer: json_read_clock() the clock of json_clock(), json_read_traffic() the datagrams
- * and bytes sent of json_status(), json_read_renewals() its renewals. */
-bool json_read_renewals(const char *data, size_t size, uint64_t *ret_count);
+ * and bytes sent of json_status(). */
 bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, void *context);
 bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes);
+
+struct json_renewals {
+    uint8_t cluster[GOSSIP_KEY_SIZE];
+    uint64_t newest;
+    uint64_t held; /* Up to here none is missing. */
+};
+
+/* Reads them from json_status(). Returns false if it has none. */
+bool json_read_renewals(const char *data, size_t size, struct json_renewals *ret_renewals);
 
 /* The size of the files in json_status(); UINT64_MAX if it has none. */
 uint64_t json_read_files(const char *data, size_t size);

@@ -216,14 +216,18 @@ bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, u
     return is_there;
 }
 
-bool json_read_renewals(const char *data, size_t size, uint64_t *ret_count)
+bool json_read_renewals(const char *data, size_t size, struct json_renewals *ret_renewals)
 {
     json_t *object = json_loadb(data, size, 0, NULL);
-    json_int_t count = 0;
-    bool is_there = json_unpack(object, "{sI}", "renewals", &count) == 0;
+    json_int_t newest = 0;
+    json_int_t held = -1;
+    bool is_there =
+        json_unpack(object, "{sI s?I}", "renewals", &newest, "renewals_held", &held) == 0 &&
+        read_hex(json_object_get(object, "cluster"), ret_renewals->cluster, GOSSIP_KEY_SIZE);
 
     json_decref(object);
-    *ret_count = (uint64_t)count;
+    ret_renewals->newest = (uint64_t)newest;
+    ret_renewals->held = (uint64_t)(held < 0 ? newest : held);
     return is_there;
 }
 

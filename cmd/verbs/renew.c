@@ -173,10 +173,11 @@ static enum exit_code read_earlier(struct cluster_renewal *renewal)
         if (!typed_next(&typed, &digits, &size))
             continue;
         if (size != 2 * sizeof(bytes) || !hex_read(digits, sizeof(bytes), bytes) ||
-            !renewal_read(gossip_crypto_sodium(), bytes, sizeof(bytes), &read)) {
-            complain(
-                "renew: line %zu of %s is no renewal; put your copy back, or move the file away",
-                number, path);
+            !renewal_read(gossip_crypto_sodium(), bytes, sizeof(bytes), &read) ||
+            !renewal_is_signed(gossip_crypto_sodium(), renewal->present->key, &read)) {
+            complain("renew: line %zu of %s is no renewal of this cluster; put your copy back, or "
+                     "move the file away",
+                     number, path);
             code = EXIT_CONFIGURATION;
         } else if (read.generation < present) {
             renewal->earlier[read.generation] = read;
@@ -214,8 +215,8 @@ static enum exit_code repeat_earlier(struct cluster_renewal *renewal, uint64_t g
 
     if (renewal->earlier[generation].generation == 0) {
         complain("renew: the node lacks renewal %" PRIu64 ", and %s does not have it; let the "
-                 "node reach a member that has it, put your copy of that file back, or give the "
-                 "node a new key with `gossip recover --new-key`",
+                 "node reach a member that has it, put your copy of that file back, or restore a "
+                 "newer backup",
                  generation, renewal->earlier_path.data);
         return EXIT_CONFIGURATION;
     }
@@ -223,7 +224,7 @@ static enum exit_code repeat_earlier(struct cluster_renewal *renewal, uint64_t g
     text_clear(&renewal->answer);
     return ask(&(struct ask){.method = "POST",
                              .path = "/v1/renew",
-                             .arguments = {{"force", "1"}, {"earlier", digits}},
+                             .arguments = {{"earlier", digits}},
                              .retry_ms = ASK_RETRY_MS,
                              .answer = &renewal->answer},
                directory);
@@ -235,23 +236,32 @@ static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char
 {
     uint32_t present = renewal->present->renewal.generation;
     enum exit_code code;
-    uint64_t known;
+    struct json_renewals known;
 
     if (present == 0)
         return EXIT_OK;
     code = ask(&(struct ask){.method = "GET", .path = "/v1/status", .answer = &renewal->answer},
                directory);
-    /* A node that does not tell is too old to renew, and will say so. */
+    /* A node that does not tell, or is of another cluster, will refuse the new key and say why. */
     if (code != EXIT_OK ||
-        !json_read_renewals(renewal->answer.data, renewal->answer.size, &known) || known >= present)
+        !json_read_renewals(renewal->answer.data, renewal->answer.size, &known) ||
+        memcmp(known.cluster, renewal->present->key, GOSSIP_KEY_SIZE) != 0 ||
+        known.held >= present || known.newest > present)
         return code;
-    while (code == EXIT_OK && ++known < present)
-        code = repeat_earlier(renewal, known, directory);
+    for (uint64_t next = known.held + 1; next < present && code == EXIT_OK; next++) {
+        /* The node can go on from the renewal in its own key, and may yet fetch those before. */
+        if (next <= known.newest && renewal->earlier[next].generation == 0)
+            next = known.newest;
+        else
+            code = repeat_earlier(renewal, next, directory);
+    }
     if (code == EXIT_OK)
         code = ask_node(renewal, renewal->present, directory, true, false);
     if (code == EXIT_OK)
-        complain("renew: the node lacked renewals, so it may lack evictions too; look at `gossip "
-                 "members`, and if you must evict somebody again, renew once more afterwards");
+        complain(
+            "renew: the node lacked renewals, so it may lack evictions too; if any member was put "
+            "out since its backup, see in `gossip members` that it is out, and then renew once "
+            "more");
     return code;
 }
 

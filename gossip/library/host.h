@@ -125,10 +125,12 @@ int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster
                         bool trusts_silent);
 int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_silent);
 
-/* Takes a renewal whose key was replaced since. Its secret comes with the next one. FORGED, and the
- * errors of gossip_renew_cluster(). */
-int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE],
-                       bool trusts_silent);
+/* Up to which generation the node has all renewals. Its own key can bring a later one. */
+uint32_t renew_count_held(const struct gossip *gossip);
+
+/* Takes a renewal whose key was replaced since. Its secret comes with the next one. FORGED (no key
+ * that the node knows has signed it), LIMIT, FULL, and the errors of gossip_run(). */
+int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE]);
 
 /* Whether this node can give up its key without losing events. Errors as of
  * gossip_renew_identity(). */

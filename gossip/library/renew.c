@@ -132,19 +132,23 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
     return error < 0 ? error : tell_peers(gossip, next->renewal.generation);
 }
 
-int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE], bool trusts_silent)
+uint32_t renew_count_held(const struct gossip *gossip)
 {
-    struct gossip_cluster earlier = {0};
+    return renewals_held(gossip->node);
+}
+
+int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE])
+{
+    const struct gossip_node *node = gossip->node;
+    struct renewal renewal;
     int error = check_writable(gossip);
 
     if (error < 0)
         return error;
-    if (!renewal_read(gossip->node->crypto, bytes, RENEWAL_SIZE, &earlier.renewal))
+    if (!renewal_read(node->crypto, bytes, RENEWAL_SIZE, &renewal) ||
+        !keyring_has(&node->keyring, renewal.generation - 1, renewal.signer))
         return GOSSIP_ERR_FORGED;
-    memcpy(earlier.key, gossip->node->identity->cluster, GOSSIP_KEY_SIZE);
-    error = renew_check_cluster(gossip, &earlier, trusts_silent);
-    if (error >= 0)
-        error = service_take_record(gossip, bytes, RENEWAL_SIZE);
+    error = service_take_record(gossip, bytes, RENEWAL_SIZE);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
 }
 

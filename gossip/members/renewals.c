@@ -238,6 +238,15 @@ uint32_t renewals_wanted(const struct gossip_node *node)
                                                      : node->keyring.missed_generation;
 }
 
+uint32_t renewals_held(const struct gossip_node *node)
+{
+    size_t i = node->keyring.count - 1;
+
+    while (!is_in_set(node, node->keyring.items[i]))
+        i--;
+    return node->keyring.items[i]->renewal.generation;
+}
+
 void renewals_note_own(struct gossip_node *node, const struct certificate *certificate)
 {
     for (size_t i = 1; i < node->keyring.count; i++) {

@@ -50,7 +50,7 @@ RUNNING = [
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
                     "strangers restorable datagrams counters budgets disk floor pruning renewals "
-                    "transport joins"]),
+                    "renewals_held transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems kept files limit rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),

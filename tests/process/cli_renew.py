@@ -125,7 +125,7 @@ class RenewTest(MembersFixture):
         self.check(self.call("a", "renew", "cluster"), CONFIGURATION,
                    err="cluster.key.renewals does not have it")
         for text, error in ((first + "\nmy notes\n", "line 2"),
-                            (first[:-8] + "00000000\n" + second, "no renewal of this cluster")):
+                            (first[:-8] + "00000000\n" + second, "line 1")):
             earlier.write_text(text)
             self.check(self.call("a", "renew", "cluster"), CONFIGURATION, err=error)
             self.assertEqual(earlier.read_text(), text)
@@ -135,6 +135,32 @@ class RenewTest(MembersFixture):
         self.assertEqual(len(earlier.read_text().split()), 3)
         self.add("b")
         self.renewed("b", 4)
+
+    def test_node_key_is_newer_than_the_store(self):
+        """It has the last renewal, so only those before it are undone."""
+        self.do("a", "backup", self.path("backup"))
+        for _ in range(3):
+            self.do("a", "renew", "cluster")
+        self.down("a")
+        self.do("a", "renew", "node")
+        self.do("a", "restore", self.path("backup"))
+        self.up("a")
+        (status,) = self.lines("a", "status")
+        self.assertEqual((status["renewals"], status["renewals_held"]), (3, 0))
+        result = self.call("a", "renew", "cluster", "--force")
+        self.assertEqual(result.code, OK, result)
+        self.assertIn("may lack evictions", result.err)
+        self.assertEqual(self.lines("a", "status")[0]["renewals_held"], 4)
+        self.do("a", "export", self.path("archive"))
+        self.check(gossip("import", "--check", self.path("archive")), OK)
+
+    def test_key_of_another_cluster_is_not_repeated(self):
+        self.do("other", "init", "--name", "other")
+        self.up("other")
+        for _ in range(2):
+            self.do("other", "renew", "cluster")
+        self.check(self.call("a", "renew", "cluster", "--cluster", self.path("other/cluster.key")),
+                   CONFIGURATION, err="does not have this cluster's current key")
 
     def test_no_replaced_secret_stays(self):
         replaced = []

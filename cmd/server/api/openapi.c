@@ -44,7 +44,8 @@ static const struct {
      "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,"
      "disk:Disk|null,floor:Floor,"
      "pruning:{keep_ms?:integer,keep_bytes?:integer,keep_events?:integer,why?:string,"
-     "waits_for:[Holder]},renewals:integer,transport?:<integer>,joins?:[{@join}]}"},
+     "waits_for:[Holder]},renewals:integer,renewals_held:integer,transport?:<integer>,joins?:[{@"
+     "join}]}"},
     {"Live", "{node:string,version:string,started_ms:integer,time_ms:integer,summary:string,"
              "problems:[string],kept:integer,files:integer,limit:integer,"
              "rates:<number>,members:[{name:string,key:string,self:boolean,"

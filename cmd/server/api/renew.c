@@ -46,8 +46,8 @@ static void answer_refusal(struct api_response *response, int error)
                          "`gossip renew cluster` makes one");
     else if (error == GOSSIP_ERR_FORGED)
         api_answer_error(response, 400, EXIT_CONFIGURATION,
-                         "the earlier one is no renewal of this cluster's current key",
-                         "put your copy of cluster.key.renewals back");
+                         "a line of the key's .renewals file does not follow this node's renewals",
+                         "put your copy of that file back");
     else if (error == GOSSIP_ERR_FOREIGN || error == GOSSIP_ERR_RENEWED)
         api_answer_error(response, 403, EXIT_CONFIGURATION,
                          "the file does not have this cluster's current key; nothing was changed",
@@ -82,15 +82,13 @@ static int renew(struct gossip *gossip, const struct api_request *request, bool 
     return error;
 }
 
-static int take_earlier(struct gossip *gossip, const char *digits, bool force)
+static int take_earlier(struct gossip *gossip, const char *digits)
 {
     uint8_t bytes[RENEWAL_SIZE];
     int error = strlen(digits) == 2 * sizeof(bytes) && hex_read(digits, sizeof(bytes), bytes)
-                    ? renew_take_earlier(gossip, bytes, force)
+                    ? renew_take_earlier(gossip, bytes)
                     : GOSSIP_ERR_FORGED;
 
-    if (error == GOSSIP_ERR_RENEWED)
-        return GOSSIP_ERR_FORGED;
     return error < 0 ? error : service_save(gossip);
 }
 
@@ -100,8 +98,8 @@ void api_handle_renew(struct api *api, const struct subject *subject,
     bool force = api_is_set(request, "force");
     bool is_check = api_is_set(request, "check");
     const char *earlier = is_check ? NULL : api_argument(request, "earlier");
-    int error = earlier ? take_earlier(subject->gossip, earlier, force)
-                        : renew(subject->gossip, request, force);
+    int error =
+        earlier ? take_earlier(subject->gossip, earlier) : renew(subject->gossip, request, force);
 
     if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
         gossip_members_ask(subject->gossip);

@@ -349,7 +349,7 @@ const struct command_option node_option_table[] = {
      .text = "the most that the node's files may take, from 4MiB, or a share of the volume such as "
              "30%. The repair of a fork may triple a share, up to 90%. Near the limit the node "
              "prunes its oldest events, whatever would keep them. Values stay. While the node has "
-             "members, its only copies stay too. Two kinds go even then: contested events "
+             "members, events that only it has stay too. Two kinds go even then: contested events "
              "of a former member, and, if all "
              "members are absent, its own replaced puts with a ttl (any size)"},
     {.name = "rate-max",

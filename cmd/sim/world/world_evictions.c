@@ -242,12 +242,11 @@ bool world_renew_again(struct world *world, unsigned told)
 
     if (!can_be_told(node))
         return false;
-    for (size_t i = gossip_generation(node->gossip); i < world->renewed_count; i++) {
+    for (size_t i = renew_count_held(node->gossip); i < world->renewed_count; i++) {
         const struct gossip_cluster *key = world->renewed[i];
 
-        if ((i + 1 < world->renewed_count
-                 ? renew_take_earlier(node->gossip, key->renewal.bytes, true)
-                 : gossip_renew_cluster(node->gossip, key, true)) < 0)
+        if ((i + 1 < world->renewed_count ? renew_take_earlier(node->gossip, key->renewal.bytes)
+                                          : gossip_renew_cluster(node->gossip, key, true)) < 0)
             return false;
         world_wake(world, node);
     }
