@@ -9,12 +9,13 @@ import os
 import labs
 
 PODS = os.environ.get("GOSSIP_TEST_PODS")
+SEEDS = min(1 if PODS else 10, int(os.environ.get("GOSSIP_TEST_SEEDS", 10)))
 
 
 class FleetTest(labs.LabTest):
     def test_life(self):
         labs.PATIENCE = 1200
-        for seed in range(1, 2 if PODS else 11):
+        for seed in range(1, SEEDS + 1):
             with self.subTest(seed=seed):
                 self.lab("run", "fleet", "--seed", str(seed), *(["--set", "pods=" + PODS] if PODS else []))
 

@@ -10,12 +10,13 @@ import unittest
 import labs
 
 SEASON = os.environ.get("GOSSIP_TEST_SEASON")
+SEEDS = min(2 if SEASON else 20, int(os.environ.get("GOSSIP_TEST_SEEDS", 20)))
 
 
 class ShopsTest(labs.LabTest):
     def test_year(self):
         labs.PATIENCE = 1200
-        for seed in range(1, 3 if SEASON else 21):
+        for seed in range(1, SEEDS + 1):
             with self.subTest(seed=seed):
                 self.lab("run", "shops", "--seed", str(seed), *(["--set", "season=" + SEASON] if SEASON else []))
 
