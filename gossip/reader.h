@@ -44,8 +44,9 @@ int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_ev
 int gossip_reader_accept_loss(struct gossip_reader *reader);
 
 /* The id of the event shown last: 32 hex digits, the same at all nodes, lent like the event. A copy
- * that was written after a fork has the id of its original. So has a request that its node wrote
- * twice although it had a once key, after a restore or after pruning. So never reuse a once key. */
+ * that was written after a fork has the id of its original. So has a request that one key of a
+ * node wrote twice although it had a once key, after a restore or after pruning. So never reuse a
+ * once key. */
 const char *gossip_reader_id(const struct gossip_reader *reader);
 
 /* The key of that event, lent likewise. NULL: it has none. */

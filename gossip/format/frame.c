@@ -19,6 +19,7 @@ enum {
     AHEAD_FIELD = 6,
     TTL_FIELD = 7,
     LIST_FIELD = 8,
+    ORIGIN_FIELD = 9,
 };
 
 static const uint8_t no_hash[GOSSIP_HASH_SIZE];
@@ -392,6 +393,23 @@ bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash)
     if (!find_superseded(frame, &hash) || memcmp(hash, no_hash, sizeof(no_hash)) == 0)
         return false;
     *ret_hash = hash;
+    return true;
+}
+
+void origin_field_write(uint8_t ret_bytes[ORIGIN_FIELD_SIZE], const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    write_bytes_field(ret_bytes, ORIGIN_FIELD, key, GOSSIP_KEY_SIZE);
+}
+
+bool origin_field_find(const struct frame *frame, const uint8_t **ret_key)
+{
+    const uint8_t *key;
+    size_t size;
+
+    if (!find_bytes(frame->fields, frame->fields_size, ORIGIN_FIELD, &key, &size) ||
+        size != GOSSIP_KEY_SIZE)
+        return false;
+    *ret_key = key;
     return true;
 }
 

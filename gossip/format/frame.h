@@ -75,6 +75,12 @@ void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],
 /* Finds that hash, lent from the frame. Returns whether there is one. */
 bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash);
 
+/* The field of a copy whose original was written under a former key of the node. It holds that key,
+ * which the second lends from the frame. Written after the ttl. */
+enum { ORIGIN_FIELD_SIZE = 2 + GOSSIP_KEY_SIZE };
+void origin_field_write(uint8_t ret_bytes[ORIGIN_FIELD_SIZE], const uint8_t key[GOSSIP_KEY_SIZE]);
+bool origin_field_find(const struct frame *frame, const uint8_t **ret_key);
+
 /* The fields of a list of copies (copy_list.h). It supersedes the hash of zeros, so that versions
  * before 0.4.0 keep it below their floor as a copy. */
 size_t list_fields_size(size_t list_size);

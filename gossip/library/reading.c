@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "gossip/base/hex.h"
+#include "gossip/members/members.h"
 #include "gossip/members/short_token.h"
+#include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
@@ -18,6 +20,23 @@ static void take_notes(const struct frame *frame, struct event_notes *ret_notes)
         ret_notes->key[0] = '\0';
     ret_notes->ttl_ms = frame_ttl_ms(frame);
     ret_notes->is_void = false;
+}
+
+/* A node may have a new key when it writes a copy. It can name only a former key: one of the same
+ * name that is out. */
+static const uint8_t *key_of_original(const struct gossip_node *node, uint32_t author,
+                                      const struct frame *frame)
+{
+    const uint8_t *key = node->authors.items[author]->stored.key;
+    const struct certificate *former;
+    const struct certificate *own;
+    const uint8_t *origin;
+
+    if (!origin_field_find(frame, &origin) || !standing_is_named(node, origin))
+        return key;
+    former = members_certificate(node, origin);
+    own = members_certificate(node, key);
+    return former != NULL && own != NULL && strcmp(former->name, own->name) == 0 ? origin : key;
 }
 
 /* The author's key is in it, so that no member can take the id of another's event. The value's key
@@ -42,7 +61,7 @@ static void write_id(const struct gossip *gossip, const struct gossip_event_reco
         hash,
         (struct gossip_piece[]){
             {"gossip/id", sizeof("gossip/id")},
-            {gossip->node->authors.items[record->author]->stored.key, GOSSIP_KEY_SIZE},
+            {key_of_original(gossip->node, record->author, frame), GOSSIP_KEY_SIZE},
             {&once_size, 1},
             {name, name_size},
             {payload, size}},

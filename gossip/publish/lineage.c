@@ -97,6 +97,11 @@ int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
     return GOSSIP_OK;
 }
 
+uint32_t lineage_author(const struct lineage *lineage)
+{
+    return lineage->branch.author;
+}
+
 void lineage_release(struct lineage *lineage)
 {
     if (lineage == NULL || --lineage->references > 0)

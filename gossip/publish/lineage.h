@@ -32,6 +32,8 @@ void lineage_set_pruned(struct lineage *lineage, bool is_pruned);
 
 bool lineage_is_forgotten(const struct lineage *lineage);
 
+uint32_t lineage_author(const struct lineage *lineage);
+
 /* Call this for each event of the branch, in order. NOMEM. */
 int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
                     const uint8_t hash[GOSSIP_HASH_SIZE], const struct frame *frame);

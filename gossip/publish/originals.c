@@ -58,6 +58,7 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     struct reissue *reissue = &node->reissue;
     struct original original = {.hlc = frame->hlc};
     bool is_keyed = !frame_has_key(frame, "");
+    const uint8_t *key = node->authors.items[lineage_author(lineage)]->stored.key;
     const uint8_t *payload = NULL;
     size_t place = 0;
     int error = lineage_advance(node, lineage, seq, hash, frame);
@@ -95,6 +96,8 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     if (error < 0)
         return error;
     memcpy(original.hash, hash, GOSSIP_HASH_SIZE);
+    origin_field_find(frame, &key);
+    memcpy(original.key, key, GOSSIP_KEY_SIZE);
     if (place < reissue->waiting_count)
         memmove(reissue->waiting + place + 1, reissue->waiting + place,
                 (reissue->waiting_count - place) * sizeof(*reissue->waiting));

@@ -99,7 +99,7 @@ static size_t fields_size(const struct publication_fields *fields)
            (fields->payload == NULL ? 0 : payload_field_size(fields->payload_size)) +
            (fields->once == NULL ? 0 : once_field_size(fields->once_size)) +
            (fields->beside == NULL ? 0 : beside_field_size(fields->beside)) +
-           ttl_field_size(fields->ttl_ms);
+           ttl_field_size(fields->ttl_ms) + (fields->origin == NULL ? 0 : ORIGIN_FIELD_SIZE);
 }
 
 static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fields)
@@ -127,6 +127,8 @@ static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fi
         ret_bytes += beside_field_size(fields->beside);
     }
     ttl_field_write(ret_bytes, fields->ttl_ms);
+    if (fields->origin != NULL)
+        origin_field_write(ret_bytes + ttl_field_size(fields->ttl_ms), fields->origin);
 }
 
 int publish_write(struct gossip_node *node, enum gossip_event_kind kind,

@@ -14,7 +14,8 @@ struct publication_fields {
     const char *key;                   /* Of a value; NULL: it has none. */
     const struct beside *beside;       /* NULL: it names none. */
     const uint8_t *supersedes;         /* GOSSIP_HASH_SIZE bytes, or NULL. */
-    const uint8_t *payload;            /* NULL: it has none. */
+    const uint8_t *origin;  /* The former key that wrote the superseded event, or NULL. */
+    const uint8_t *payload; /* NULL: it has none. */
     size_t payload_size;
     const uint8_t *once; /* The key of the request; NULL: it has none. */
     size_t once_size;

@@ -167,6 +167,8 @@ static int write_again(struct gossip_node *node, const struct original *original
 {
     struct publication_fields fields = {
         .supersedes = original->hash,
+        .origin =
+            memcmp(original->key, node->identity->key, GOSSIP_KEY_SIZE) == 0 ? NULL : original->key,
         .payload = original->is_delete ? NULL : original->payload,
         .payload_size = original->size,
         .once = original->once_size == 0 ? NULL : original->payload + original->size,

@@ -4,11 +4,13 @@
  */
 #include "tests/core/halted.h"
 
+#include "cmd/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/floors/diverged.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/issued.h"
+#include "gossip/library/reading.h"
 #include "gossip/members/cuts.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/publish/epoch.h"
@@ -1079,9 +1081,47 @@ GUARD(far_members_that_never_answer_hold_nothing_up)
     assert_true(n1->reissue.fetching > 0);
 }
 
+static struct event_notes notes_of_copy(const uint8_t *origin)
+{
+    static const uint8_t original[GOSSIP_HASH_SIZE] = {1};
+    struct event_notes notes;
+
+    OK(publish_fields(
+        n1, &(struct publication_fields){
+                .supersedes = original, .origin = origin, .payload = original, .payload_size = 1}));
+    commit(n1);
+    OK(event_notes_read(world_gossip(halted_world, 0),
+                        (struct gossip_dot){n1->self, author_of(n1, n1)->stored.have}, &notes));
+    return notes;
+}
+
+GUARD(copy_takes_the_id_only_of_a_former_key)
+{
+    enum { FORMER, STILL_IN, OTHER_NAME, UNKNOWN, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct certificate certificate;
+        struct signer signer;
+        const uint8_t *key;
+
+        halt(1);
+        signer = by_cluster();
+        key = make_identity(halted_world->cluster, 1, 0)->key;
+        certificate_make(n1->crypto, &signer, key,
+                         why == OTHER_NAME ? "other" : n1->identity->certificate.name, 0,
+                         &certificate);
+        if (why != UNKNOWN)
+            assert_int_equal(give_certificate(n1, &certificate), GOSSIP_DATAGRAM_ACCEPTED);
+        if (why != STILL_IN)
+            assert_int_equal(give_removal(n1, signer, key), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(strcmp(notes_of_copy(NULL).id, notes_of_copy(key).id) != 0, why == FORMER);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GUARD_TEST(copy_takes_the_id_only_of_a_former_key),
         GUARD_TEST(all_members_must_vouch),
         GUARD_TEST(round_begins_when_all_can_answer),
         GUARD_TEST(answers_of_an_earlier_round_do_not_count),

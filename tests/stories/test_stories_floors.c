@@ -352,12 +352,32 @@ static void fork_without_proof(struct story *story)
     end_with(story, "V");
 }
 
+/* The id that a reader at node shows for the put of "Y". */
+static void read_id_of_y(struct world *world, unsigned node, char ret_id[2 * GOSSIP_ID_SIZE + 1])
+{
+    struct gossip_reader *reader;
+    struct gossip_event event;
+    int found;
+
+    assert_int_equal(gossip_reader_open(world_gossip(world, node), NULL, &reader), GOSSIP_OK);
+    while ((found = gossip_reader_next(reader, &event)) != 0) {
+        if (found == GOSSIP_ERR_PRUNED)
+            assert_true(gossip_reader_accept_loss(reader) > 0);
+        else if (event.size == 1 && *(const char *)event.data == 'Y')
+            memcpy(ret_id, gossip_reader_id(reader), 2 * GOSSIP_ID_SIZE + 1);
+        else
+            assert_int_equal(found, 1);
+    }
+    gossip_reader_close(reader);
+}
+
 /* n2 forks where n1 has pruned, and joins again before they meet; a renewal must wait until then.
  * Its branch is the longer one, or the shorter. */
 static void fork_of_a_former_key(struct story *story)
 {
     struct world *world = begin(story, 2, 0);
     bool is_renewed = story->seed % 3 == 0;
+    char ids[2][2 * GOSSIP_ID_SIZE + 1] = {"original", "copy"};
 
     story_back_up(world, 1);
     story_puts(world, 1, "V");
@@ -369,6 +389,7 @@ static void fork_of_a_former_key(struct story *story)
         story_puts(world, 1, "X");
     }
     story_puts(world, 1, "Y");
+    read_id_of_y(world, 1, ids[0]);
     world_stop(world, 1);
     assert_int_equal(world_renew_node(world, 1), GOSSIP_ERR_SET_BACK);
     if (!is_renewed) {
@@ -383,6 +404,8 @@ static void fork_of_a_former_key(struct story *story)
     world_start(world, 1);
     world_add(world);
     settle(world);
+    read_id_of_y(world, 0, ids[1]);
+    assert_string_equal(ids[0], ids[1]);
     end_with(story, "Y V");
 }
 
