@@ -245,7 +245,8 @@ int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cl
     struct gossip_identity *identity = NULL;
     int error = renew_check_node(gossip);
 
-    /* If these events are a fork, the eviction would hide it from members that have pruned. */
+    /* The eviction would take back own events that the node has yet to fetch, or hide a fork from
+     * members that have pruned. */
     if (error >= 0 && gossip->node->amnesia.alone_seq != 0 &&
         gossip->node->peers.current_count > 0 && gossip->node->standing.end == NULL)
         error = GOSSIP_ERR_SET_BACK;

@@ -438,16 +438,35 @@ static int end_wait(struct gossip_node *node)
     return batch_save_number(&node->batch, "cloned", 0);
 }
 
+/* With a member that keeps events, if there is one. */
+static bool has_caught_up(const struct gossip_node *node)
+{
+    bool has_keeper = false;
+
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (peer->stage == FILL_NEVER)
+            continue;
+        if (peer->absence.was_in_step || node->goals.readiness.supply == SUPPLY_SETTLED)
+            return true;
+        has_keeper = true;
+    }
+    return !has_keeper;
+}
+
 static int review_alone(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
     const struct author *self = own(node);
     uint64_t seq = amnesia->alone_seq;
 
-    if (amnesia->start == START_ALONE && node->peers.has_saved &&
-        self->in_run.first_written > self->saved)
+    if (node->peers.has_saved && self->in_run.first_written > self->saved &&
+        (amnesia->start == START_ALONE ||
+         (node->lasting.start.was_set_back && !has_caught_up(node))))
         seq = self->in_run.first_written;
-    else if (self->in_run.confirmed >= least(seq, author_have(self)))
+    else if (seq != 0 && self->in_run.confirmed >= least(seq, author_have(self)) &&
+             has_caught_up(node))
         seq = 0;
     if (seq == amnesia->alone_seq || node->space.is_read_only)
         return GOSSIP_OK;

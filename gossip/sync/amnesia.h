@@ -37,7 +37,7 @@ struct amnesia {
     uint8_t fingerprint[GOSSIP_HASH_SIZE];
     bool is_backup;
     bool is_rebuilt;     /* By a restore or a recovery, at some time. */
-    uint64_t alone_seq;  /* An own event that may be a fork: no peer had answered, or has it. */
+    uint64_t alone_seq;  /* An own event from before a peer answered, or a restore was made up. */
     bool yielded_before; /* An earlier start has stopped for a double, which may still run. */
     unsigned evidence; /* Bits of enum gossip_evidence. Not 0: a new epoch opens before the next own
                           event. */

@@ -18,6 +18,7 @@
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
 #include "gossip/publish/seen.h"
+#include "gossip/renewal.h"
 #include "gossip/sync/greet.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
@@ -1081,6 +1082,39 @@ GUARD(far_members_that_never_answer_hold_nothing_up)
     assert_true(n1->reissue.fetching > 0);
 }
 
+/* Its new epoch ends the evidence. But the old key's eviction would take back what it has yet to
+ * fetch. */
+GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
+{
+    enum { IN_STEP, SETTLED, ONLY_OBSERVERS, NOT_SET_BACK, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct gossip_identity *identity;
+
+        halt(2);
+        n1 = reload(n1);
+        n1->amnesia.start = START_OVER;
+        n1->goals.readiness.supply = SUPPLY_LACKING;
+        peer_of(n1, n2)->absence.was_in_step = false;
+        if (why != NOT_SET_BACK)
+            OK(amnesia_found(n1, GOSSIP_EVIDENCE_BOOT));
+        put(n1, NULL);
+        author_note_confirmed(author_of(n1, n1), author_of(n1, n1)->stored.have);
+        commit(n1);
+        if (why != NOT_SET_BACK)
+            assert_int_equal(gossip_renew_identity(world_gossip(halted_world, 0),
+                                                   halted_world->cluster, &identity),
+                             GOSSIP_ERR_SET_BACK);
+        peer_of(n1, n2)->absence.was_in_step = why == IN_STEP;
+        if (why == ONLY_OBSERVERS)
+            peer_of(n1, n2)->stage = FILL_NEVER;
+        if (why == SETTLED)
+            n1->goals.readiness.supply = SUPPLY_SETTLED;
+        commit(n1);
+        assert_int_equal(n1->amnesia.alone_seq, 0);
+    }
+}
+
 static struct event_notes notes_of_copy(const uint8_t *origin)
 {
     static const uint8_t original[GOSSIP_HASH_SIZE] = {1};
@@ -1122,6 +1156,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(copy_takes_the_id_only_of_a_former_key),
+        GUARD_TEST(set_back_node_keeps_its_key_until_it_has_caught_up),
         GUARD_TEST(all_members_must_vouch),
         GUARD_TEST(round_begins_when_all_can_answer),
         GUARD_TEST(answers_of_an_earlier_round_do_not_count),
