@@ -10,6 +10,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/history/coverage.h"
+#include "gossip/members/holdings.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/state/museum.h"
@@ -342,6 +343,20 @@ static int result_after_leaving(struct gossip_node *node, const struct gossip_in
                                                               .repeated = true});
 }
 
+/* A node that has left can no longer mend a fork, and its members would never deliver its leaving.
+ */
+static bool must_mend_first(const struct gossip_node *node)
+{
+    bool must = node->reissue.waiting_count > 0;
+
+    for (size_t i = 0; i < node->peers.current_count && !must; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        must = peer->state == GOSSIP_PEER_ALIVE && holdings_differ_in_own(node, peer);
+    }
+    return must;
+}
+
 int publish_event(struct gossip_node *node, const struct gossip_input *input)
 {
     uint64_t ticket = input->ticket;
@@ -364,6 +379,8 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         return result(node, ticket, GOSSIP_ERR_LIMIT, 0);
     if (node->standing.end != NULL)
         return result(node, ticket, GOSSIP_ERR_EVICTED, 0);
+    if (input->terms != NULL && input->terms->leaves && must_mend_first(node))
+        return result(node, ticket, GOSSIP_ERR_SET_BACK, 0);
     error = write_request(node, input);
     if (is_refusal(error))
         return result(node, ticket, error, 0);

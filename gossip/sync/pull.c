@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/absence.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
@@ -608,8 +609,8 @@ static uint64_t repair_delay(struct gossip_node *node)
     return node->pulls.repair_delay_ms;
 }
 
-/* A peer that is out brings nothing more, so what it has left here could wait for ever. If a member
- * has these events, exchanges show them again. */
+/* A peer that is out or absent brings nothing more, so what it has left here could wait for ever.
+ * If a member has these events, exchanges show them again. */
 static void drop_orphans(struct gossip_node *node)
 {
     for (uint32_t i = held_next(&node->held, 0); i != NO_AUTHOR;
@@ -617,7 +618,9 @@ static void drop_orphans(struct gossip_node *node)
         struct author *author = node->authors.items[i];
         uint32_t source = author->held_first->source;
 
-        if (author->blocked && source != NO_PEER && node->peers.items[source]->end != NULL) {
+        if (author->blocked && source != NO_PEER &&
+            (node->peers.items[source]->end != NULL ||
+             absence_is_over_limit(node, node->peers.items[source]))) {
             node->stats.dropped += author->tail.seq - author->stored.have;
             held_drop_all(&node->held, author);
         }

@@ -12,6 +12,7 @@
 #include "gossip/history/issued.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/publish/lineage.h"
@@ -1115,6 +1116,51 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
     }
 }
 
+/* A node that has left writes no copies, and takes no floor. */
+GUARD(node_mends_its_fork_before_it_leaves)
+{
+    enum { DIFFERS, COPY_WAITS, PEER_IS_SILENT, OTHER_AUTHOR, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        const struct author *author;
+
+        halt(2);
+        put(n1, NULL);
+        author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1);
+        if (why != COPY_WAITS)
+            holdings_note_difference(
+                n1, peer_of(n1, n2),
+                (struct gossip_dot){author->stored.number, author->stored.have + 1});
+        if (why == PEER_IS_SILENT)
+            peer_note_lost(peer_of(n1, n2), GOSSIP_PEER_SILENT);
+        n1->reissue.waiting_count = why == COPY_WAITS;
+        assert_int_equal(try_publish(n1, &(struct publish_terms){.leaves = true}, 0),
+                         why <= COPY_WAITS ? GOSSIP_ERR_SET_BACK : GOSSIP_OK);
+        n1->reissue.waiting_count = 0;
+    }
+}
+
+GUARD(held_events_go_when_their_source_is_absent)
+{
+    halt(3);
+    put(n3, NULL);
+    carry(n3, n2, ANY_KIND);
+    commit(n2);
+    lose_mail();
+    put(n2, NULL);
+    carry(n2, n1, ANY_KIND);
+    for (int minute = 0; minute < 60; minute++) {
+        if (minute == 30) {
+            assert_int_equal(n1->held.count, 1);
+            peer_of(n1, n2)->absence.before_ms = n1->options.absent_ms;
+        }
+        commit(n1);
+        lose_mail();
+        pass(n1, STORY_MINUTE_MS);
+    }
+    assert_int_equal(n1->held.count, 0);
+}
+
 static struct event_notes notes_of_copy(const uint8_t *origin)
 {
     static const uint8_t original[GOSSIP_HASH_SIZE] = {1};
@@ -1157,6 +1203,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GUARD_TEST(copy_takes_the_id_only_of_a_former_key),
         GUARD_TEST(set_back_node_keeps_its_key_until_it_has_caught_up),
+        GUARD_TEST(node_mends_its_fork_before_it_leaves),
+        GUARD_TEST(held_events_go_when_their_source_is_absent),
         GUARD_TEST(all_members_must_vouch),
         GUARD_TEST(round_begins_when_all_can_answer),
         GUARD_TEST(answers_of_an_earlier_round_do_not_count),
