@@ -237,6 +237,7 @@ static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char
     uint32_t present = renewal->present->renewal.generation;
     enum exit_code code;
     struct json_renewals known;
+    bool has_repeated = false;
 
     if (present == 0)
         return EXIT_OK;
@@ -250,13 +251,20 @@ static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char
         return code;
     for (uint64_t next = known.held + 1; next < present && code == EXIT_OK; next++) {
         /* The node can go on from the renewal in its own key, and may yet fetch those before. */
-        if (next <= known.newest && renewal->earlier[next].generation == 0)
+        if (next <= known.newest && renewal->earlier[next].generation == 0) {
+            complain("renew: the node lacks renewal %" PRIu64
+                     ", and so does %s; its exports cannot be verified until it reaches a member "
+                     "that has it",
+                     next, renewal->earlier_path.data);
             next = known.newest;
-        else
+        } else {
             code = repeat_earlier(renewal, next, directory);
+            has_repeated = true;
+        }
     }
-    if (code == EXIT_OK)
-        code = ask_node(renewal, renewal->present, directory, true, false);
+    if (code != EXIT_OK || (!has_repeated && known.newest == present))
+        return code;
+    code = ask_node(renewal, renewal->present, directory, true, false);
     if (code == EXIT_OK)
         complain(
             "renew: the node lacked renewals, so it may lack evictions too; if any member was put "

@@ -347,13 +347,12 @@ static int result_after_leaving(struct gossip_node *node, const struct gossip_in
  */
 static bool must_mend_first(const struct gossip_node *node)
 {
-    bool must = node->reissue.waiting_count > 0;
+    bool must = node->reissue.waiting_count > 0 || node->reissue.fetching > 0 ||
+                (node->lasting.start.was_set_back && node->amnesia.alone_seq != 0 &&
+                 node->peers.current_count > 0);
 
-    for (size_t i = 0; i < node->peers.current_count && !must; i++) {
-        const struct peer *peer = node->peers.items[node->peers.current[i]];
-
-        must = peer->state == GOSSIP_PEER_ALIVE && holdings_differ_in_own(node, peer);
-    }
+    for (size_t i = 0; i < node->peers.current_count && !must; i++)
+        must = holdings_differ_in_own(node, node->peers.items[node->peers.current[i]]);
     return must;
 }
 

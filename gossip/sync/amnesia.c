@@ -441,6 +441,8 @@ static int end_wait(struct gossip_node *node)
 /* With a member that keeps events, if there is one. */
 static bool has_caught_up(const struct gossip_node *node)
 {
+    const struct readiness *readiness = &node->goals.readiness;
+    bool is_settled = readiness->supply == SUPPLY_SETTLED && !readiness->is_offline;
     bool has_keeper = false;
 
     for (size_t i = 0; i < node->peers.current_count; i++) {
@@ -448,7 +450,7 @@ static bool has_caught_up(const struct gossip_node *node)
 
         if (peer->stage == FILL_NEVER)
             continue;
-        if (peer->absence.was_in_step || node->goals.readiness.supply == SUPPLY_SETTLED)
+        if (peer->absence.was_in_step || is_settled)
             return true;
         has_keeper = true;
     }

@@ -609,6 +609,12 @@ static uint64_t repair_delay(struct gossip_node *node)
     return node->pulls.repair_delay_ms;
 }
 
+static bool is_gone(const struct gossip_node *node, const struct peer *peer)
+{
+    return (peer->end != NULL || absence_is_over_limit(node, peer)) &&
+           node->now_ms - peer->heard_ms >= 2 * (uint64_t)REPAIR_MAX_MS;
+}
+
 /* A peer that is out or absent brings nothing more, so what it has left here could wait for ever.
  * If a member has these events, exchanges show them again. */
 static void drop_orphans(struct gossip_node *node)
@@ -618,9 +624,7 @@ static void drop_orphans(struct gossip_node *node)
         struct author *author = node->authors.items[i];
         uint32_t source = author->held_first->source;
 
-        if (author->blocked && source != NO_PEER &&
-            (node->peers.items[source]->end != NULL ||
-             absence_is_over_limit(node, node->peers.items[source]))) {
+        if (author->blocked && source != NO_PEER && is_gone(node, node->peers.items[source])) {
             node->stats.dropped += author->tail.seq - author->stored.have;
             held_drop_all(&node->held, author);
         }
@@ -632,8 +636,7 @@ static int repair(struct gossip_node *node)
     bool is_waiting = false;
 
     held_note_wait(&node->held, false);
-    if (node->pulls.repair_delay_ms == REPAIR_MAX_MS)
-        drop_orphans(node);
+    drop_orphans(node);
     if (node->now_ms > RUN_PATIENCE_MS)
         node->stats.dropped += runs_expire(&node->runs, node->now_ms - RUN_PATIENCE_MS);
     for (uint32_t i = 0; i < node->peers.count; i++) {

@@ -1087,7 +1087,7 @@ GUARD(far_members_that_never_answer_hold_nothing_up)
  * fetch. */
 GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
 {
-    enum { IN_STEP, SETTLED, ONLY_OBSERVERS, NOT_SET_BACK, CASES };
+    enum { IN_STEP, SETTLED, WAS_OFFLINE, ONLY_OBSERVERS, NOT_SET_BACK, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct gossip_identity *identity;
@@ -1095,7 +1095,8 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
         halt(2);
         n1 = reload(n1);
         n1->amnesia.start = START_OVER;
-        n1->goals.readiness.supply = SUPPLY_LACKING;
+        n1->goals.readiness.is_offline = why == WAS_OFFLINE;
+        n1->goals.readiness.supply = why == WAS_OFFLINE ? SUPPLY_SETTLED : SUPPLY_LACKING;
         peer_of(n1, n2)->absence.was_in_step = false;
         if (why != NOT_SET_BACK)
             OK(amnesia_found(n1, GOSSIP_EVIDENCE_BOOT));
@@ -1107,6 +1108,7 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
                                                    halted_world->cluster, &identity),
                              GOSSIP_ERR_SET_BACK);
         peer_of(n1, n2)->absence.was_in_step = why == IN_STEP;
+        n1->goals.readiness.is_offline = false;
         if (why == ONLY_OBSERVERS)
             peer_of(n1, n2)->stage = FILL_NEVER;
         if (why == SETTLED)
@@ -1119,7 +1121,16 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
 /* A node that has left writes no copies, and takes no floor. */
 GUARD(node_mends_its_fork_before_it_leaves)
 {
-    enum { DIFFERS, COPY_WAITS, PEER_IS_SILENT, OTHER_AUTHOR, CASES };
+    enum {
+        DIFFERS,
+        PEER_IS_SILENT,
+        COPY_WAITS,
+        FETCHING,
+        UNCONFIRMED,
+        OTHER_AUTHOR,
+        NOT_SET_BACK,
+        CASES
+    };
 
     for (int why = 0; is_case(why, CASES); why++) {
         const struct author *author;
@@ -1127,16 +1138,19 @@ GUARD(node_mends_its_fork_before_it_leaves)
         halt(2);
         put(n1, NULL);
         author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1);
-        if (why != COPY_WAITS)
+        if (why <= PEER_IS_SILENT || why == OTHER_AUTHOR)
             holdings_note_difference(
                 n1, peer_of(n1, n2),
                 (struct gossip_dot){author->stored.number, author->stored.have + 1});
         if (why == PEER_IS_SILENT)
             peer_note_lost(peer_of(n1, n2), GOSSIP_PEER_SILENT);
         n1->reissue.waiting_count = why == COPY_WAITS;
+        n1->reissue.fetching = why == FETCHING;
+        n1->amnesia.alone_seq = why == UNCONFIRMED || why == NOT_SET_BACK;
+        n1->lasting.start.was_set_back = why != NOT_SET_BACK;
         assert_int_equal(try_publish(n1, &(struct publish_terms){.leaves = true}, 0),
-                         why <= COPY_WAITS ? GOSSIP_ERR_SET_BACK : GOSSIP_OK);
-        n1->reissue.waiting_count = 0;
+                         why <= UNCONFIRMED ? GOSSIP_ERR_SET_BACK : GOSSIP_OK);
+        n1->reissue.waiting_count = n1->reissue.fetching = 0;
     }
 }
 
@@ -1149,14 +1163,16 @@ GUARD(held_events_go_when_their_source_is_absent)
     lose_mail();
     put(n2, NULL);
     carry(n2, n1, ANY_KIND);
-    for (int minute = 0; minute < 60; minute++) {
-        if (minute == 30) {
+    for (int second = 0; second < 120; second++) {
+        if (second == 60) {
             assert_int_equal(n1->held.count, 1);
+            peer_note_lost(peer_of(n1, n2), GOSSIP_PEER_SILENT);
             peer_of(n1, n2)->absence.before_ms = n1->options.absent_ms;
         }
+        n1->stats.delivered++; /* Others go on writing. */
         commit(n1);
         lose_mail();
-        pass(n1, STORY_MINUTE_MS);
+        pass(n1, STORY_SECOND_MS);
     }
     assert_int_equal(n1->held.count, 0);
 }

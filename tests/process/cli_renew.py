@@ -154,6 +154,20 @@ class RenewTest(MembersFixture):
         self.do("a", "export", self.path("archive"))
         self.check(gossip("import", "--check", self.path("archive")), OK)
 
+    def test_lost_renewals_are_named(self):
+        self.do("a", "backup", self.path("backup"))
+        for _ in range(2):
+            self.do("a", "renew", "cluster")
+        self.down("a")
+        self.do("a", "renew", "node")
+        self.do("a", "restore", self.path("backup"))
+        os.remove(self.key + ".renewals")
+        self.up("a")
+        result = self.call("a", "renew", "cluster", "--force")
+        self.assertEqual(result.code, OK, result)
+        self.assertIn("exports cannot be verified", result.err)
+        self.assertNotIn("renew once more", result.err)
+
     def test_key_of_another_cluster_is_not_repeated(self):
         self.do("other", "init", "--name", "other")
         self.up("other")
