@@ -25,13 +25,16 @@ static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms
 {
     struct text unshown = {0};
     char timeout[16];
-    enum exit_code code = ask(&(struct ask){.method = "POST",
-                                            .path = "/v1/leave",
-                                            .answer = &unshown,
-                                            .quiet = true,
-                                            .writes = true,
-                                            .unsure = "it may have left: repeat the command"},
-                              line->directory);
+    enum exit_code code = ask(
+        &(struct ask){.method = "POST",
+                      .path = "/v1/leave",
+                      .answer = &unshown,
+                      .quiet = true,
+                      .writes = true,
+                      .patience_ms = timeout_ms > DEFAULT_MS ? (int)timeout_ms : DEFAULT_MS,
+                      .unsure = "it may have left, or first waits for a member, to mend a fork or "
+                                "rule one out: look at `gossip status`, and repeat the command"},
+        line->directory);
 
     snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
     /* The files of a stopped node tell whether it has left before. */

@@ -54,7 +54,7 @@ const char *gossip_strerror(int error)
     case GOSSIP_ERR_CHILD:
         return "the parent of this process has made it; after fork() make another";
     case GOSSIP_ERR_SET_BACK:
-        return "the store was set back, or is another: it lacks events that this call needs";
+        return "the store was set back, or is another: it has not given this delivery number";
     case GOSSIP_ERR_STOPPED:
         return "stopped before it was done";
     }

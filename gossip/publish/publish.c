@@ -343,17 +343,20 @@ static int result_after_leaving(struct gossip_node *node, const struct gossip_in
                                                               .repeated = true});
 }
 
-/* A node that has left can no longer mend a fork, and its members would never deliver its leaving.
- */
-static bool must_mend_first(const struct gossip_node *node)
+bool publish_may_leave(const struct gossip_node *node)
 {
-    bool must = node->reissue.waiting_count > 0 || node->reissue.fetching > 0 ||
-                (node->lasting.start.was_set_back && node->amnesia.alone_seq != 0 &&
-                 node->peers.current_count > 0);
+    bool may_be_forked = amnesia_is_unconfirmed(node);
 
-    for (size_t i = 0; i < node->peers.current_count && !must; i++)
-        must = holdings_differ_in_own(node, node->peers.items[node->peers.current[i]]);
-    return must;
+    if (node->has_left || node->standing.end != NULL)
+        return true; /* The result says so. */
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (holdings_takes_part(peer) && peer->stage != FILL_NEVER &&
+            (may_be_forked || holdings_differ_in_own(node, peer)))
+            return false;
+    }
+    return node->reissue.waiting_count == 0 && node->reissue.fetching == 0;
 }
 
 int publish_event(struct gossip_node *node, const struct gossip_input *input)
@@ -378,8 +381,6 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         return result(node, ticket, GOSSIP_ERR_LIMIT, 0);
     if (node->standing.end != NULL)
         return result(node, ticket, GOSSIP_ERR_EVICTED, 0);
-    if (input->terms != NULL && input->terms->leaves && must_mend_first(node))
-        return result(node, ticket, GOSSIP_ERR_SET_BACK, 0);
     error = write_request(node, input);
     if (is_refusal(error))
         return result(node, ticket, error, 0);

@@ -25,6 +25,10 @@ struct publication_fields {
     bool leaves;               /* It is no application event, but the last one of this node. */
 };
 
+/* A node that has left can mend no fork: its writes would be lost, and no member would deliver its
+ * leaving. So that waits until a fork is mended, or ruled out. */
+bool publish_may_leave(const struct gossip_node *node);
+
 /* Writes one event with these entries, and nothing else. */
 int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
                   const struct frame_entry *entries, size_t count,

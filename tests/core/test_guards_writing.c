@@ -1123,33 +1123,36 @@ GUARD(node_mends_its_fork_before_it_leaves)
 {
     enum {
         DIFFERS,
-        PEER_IS_SILENT,
         COPY_WAITS,
         FETCHING,
         UNCONFIRMED,
         OTHER_AUTHOR,
-        NOT_SET_BACK,
+        CONFIRMED,
+        OBSERVER,
+        HAS_LEFT,
         CASES
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        const struct author *author;
+        struct author *author;
 
         halt(2);
         put(n1, NULL);
         author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1);
-        if (why <= PEER_IS_SILENT || why == OTHER_AUTHOR)
+        if (why == DIFFERS || why == OTHER_AUTHOR)
             holdings_note_difference(
                 n1, peer_of(n1, n2),
                 (struct gossip_dot){author->stored.number, author->stored.have + 1});
-        if (why == PEER_IS_SILENT)
-            peer_note_lost(peer_of(n1, n2), GOSSIP_PEER_SILENT);
+        if (why == UNCONFIRMED || why >= CONFIRMED)
+            n1->amnesia.alone_seq = author->stored.have;
+        if (why == CONFIRMED)
+            author_note_confirmed(author, author->stored.have);
+        if (why == OBSERVER)
+            peer_of(n1, n2)->stage = FILL_NEVER;
+        n1->has_left = why == HAS_LEFT;
         n1->reissue.waiting_count = why == COPY_WAITS;
         n1->reissue.fetching = why == FETCHING;
-        n1->amnesia.alone_seq = why == UNCONFIRMED || why == NOT_SET_BACK;
-        n1->lasting.start.was_set_back = why != NOT_SET_BACK;
-        assert_int_equal(try_publish(n1, &(struct publish_terms){.leaves = true}, 0),
-                         why <= UNCONFIRMED ? GOSSIP_ERR_SET_BACK : GOSSIP_OK);
+        assert_int_equal(publish_may_leave(n1), why > UNCONFIRMED);
         n1->reissue.waiting_count = n1->reissue.fetching = 0;
     }
 }

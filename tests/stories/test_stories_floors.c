@@ -409,6 +409,27 @@ static void fork_of_a_former_key(struct story *story)
     end_with(story, "Y V");
 }
 
+/* n2 forks where n1 has pruned, and is told to leave before they meet. */
+static void forked_node_leaves(struct story *story)
+{
+    struct world *world = begin(story, 2, 0);
+
+    story_back_up(world, 1);
+    story_puts(world, 1, "V");
+    story_tells(world, 1, "forgotten");
+    prunes_all(world, 0);
+    story_set_back(world, 1);
+    story_puts(world, 1, "Y");
+    assert_true(world_leave(world, 1));
+    settle(world);
+    world_rejoin(world, 1);
+    world_heal(world);
+    settle(world);
+    assert_int_equal(state_of(world, 0, 1), GOSSIP_MEMBER_LEFT);
+    world_retire(world, 1);
+    end_with(story, "Y V");
+}
+
 /* "V" lasts, and "W" has a ttl and the same dot. n2 counts that ttl, and then takes n1's floor. */
 static void ttl_spares_the_other_branch(struct story *story)
 {
@@ -580,6 +601,12 @@ static void test_fork_without_proof(void **state)
     story_tell_over(fork_without_proof, WORLD_SQLITE, 1);
 }
 
+static void test_forked_node_leaves(void **state)
+{
+    (void)state;
+    story_tell_over(forked_node_leaves, WORLD_SQLITE, 3);
+}
+
 static void test_fork_of_a_former_key(void **state)
 {
     (void)state;
@@ -708,6 +735,7 @@ int main(void)
         STORY_TEST(ttl_spares_the_other_branch),
         STORY_TEST(fork_without_proof),
         STORY_TEST(fork_of_a_former_key),
+        STORY_TEST(forked_node_leaves),
         STORY_TEST(founder_keeps_its_branch),
         STORY_TEST(eviction_names_other_branch),
         STORY_TEST(returns_to_full_disk),

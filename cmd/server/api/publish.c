@@ -65,11 +65,6 @@ struct api_fault api_publish_fault(const struct api *api, int error)
         return (struct api_fault){409, EXIT_NO,
                                   "this node has left the cluster; the event was not written",
                                   "write at another node, or make a new one with `gossip join`"};
-    case GOSSIP_ERR_SET_BACK:
-        return (struct api_fault){
-            409, EXIT_NO, "this node was set back, and has events to mend first; it has not left",
-            "try again after `gossip wait in-step`; or give up its unsent "
-            "events with `gossip remove` at another node"};
     case GOSSIP_ERR_LIMIT:
         return (struct api_fault){507, EXIT_NO,
                                   "a limit of the protocol was reached; the event was not written",
