@@ -132,6 +132,7 @@ struct tally {
     size_t ahead;   /* They have shown events that are missing here, */
     size_t stuck;   /* or events that do not come. */
     size_t forked;  /* Stuck ones on another side of a fork, and the members behind them. */
+    struct gossip_dot differs; /* Where one of them differs; seq 0: it is not known. */
     size_t reached;
     bool has_source;  /* One of those that are reached has had all values. */
     bool has_elder;   /* One that is heard is not new. */
@@ -192,8 +193,9 @@ static bool is_believed(const struct gossip_node *node, const struct peer *peer,
     return !coverage_is_limited(peer) || tally->joins == 0 || is_joined(node, peer);
 }
 
-/* A neighbour, and the members that only it reports on. */
-static size_t count_side(const struct gossip_node *node, const struct peer *neighbour)
+/* A neighbour, and the members that only it reports on, if they have confirmed this event to it. */
+static size_t count_side(const struct gossip_node *node, const struct peer *neighbour,
+                         struct gossip_dot dot)
 {
     size_t count = 1;
 
@@ -201,7 +203,8 @@ static size_t count_side(const struct gossip_node *node, const struct peer *neig
         const struct peer *member = node->peers.items[node->peers.current[i]];
 
         count += member->stage != FILL_NEVER && absence_is_indirect(node, member) &&
-                 member->reported.informant == neighbour->number;
+                 member->reported.informant == neighbour->number &&
+                 gossip_vclock_get(&member->holdings.clock, dot.author) >= dot.seq;
     }
     return count;
 }
@@ -209,14 +212,16 @@ static size_t count_side(const struct gossip_node *node, const struct peer *neig
 /* Whether this node and the sides that it has reached are no more than those beyond a fork. */
 static bool is_outnumbered(struct gossip_node *node, const struct tally *tally)
 {
+    struct gossip_dot dot = tally->differs;
     size_t ours = 0;
 
+    dot.seq = least(dot.seq, gossip_vclock_get(&node->have, dot.author));
     for (size_t i = 0; i < node->peers.current_count && ours < tally->forked; i++) {
         struct peer *peer = node->peers.items[node->peers.current[i]];
 
         if (peer->state == GOSSIP_PEER_ALIVE && peer->stage != FILL_NEVER &&
             (peer->in_step || goals_has_start(node, peer)))
-            ours += count_side(node, peer);
+            ours += count_side(node, peer, dot);
     }
     return ours < tally->forked;
 }
@@ -257,7 +262,9 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
                (holdings_differ(node, peer) || !may_be_unlucky(node, peer))) {
         tally->stuck++;
         if (holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED)
-            tally->forked += count_side(node, peer);
+            tally->forked += count_side(node, peer, (struct gossip_dot){0});
+        if (holdings_differ(node, peer))
+            tally->differs = peer->holdings.differs;
     } else {
         await(node, peer, is_bringing(node, peer) || peer->goal.count > 0 ? 0 : until_ms,
               &tally->ahead);

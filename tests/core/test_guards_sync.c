@@ -2018,7 +2018,9 @@ GUARD(fork_is_no_empty_promise)
 /* n2 and a member behind it are beyond a fork, n3 is in step, and one more member shows nothing. */
 GUARD(only_reached_members_outvote_a_fork)
 {
-    for (int is_behind_n3 = 0; is_case(is_behind_n3, 2); is_behind_n3++) {
+    enum { CONFIRMED_TO_N3, ONLY_HEARD_BY_N3, SHOWS_NOTHING, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
         struct peer *peer;
 
         halt(3);
@@ -2038,11 +2040,14 @@ GUARD(only_reached_members_outvote_a_fork)
             n1->peers.items[i]->reported.fresh_ms = UINT64_MAX;
         }
         n1->peers.items[2]->reported.informant = peer->number;
-        n1->peers.items[3]->reported.informant = is_behind_n3 ? peer_of(n1, n3)->number : 2;
+        n1->peers.items[3]->reported.informant = why == SHOWS_NOTHING ? 2 : peer_of(n1, n3)->number;
+        if (why != ONLY_HEARD_BY_N3)
+            OK(gossip_vclock_set(&n1->peers.items[3]->holdings.clock,
+                                 author_of(n1, n2)->stored.number, 1));
         n1->goals.readiness.supply = SUPPLY_LACKING;
         OK(readiness_time(n1));
         assert_int_equal(n1->goals.readiness.supply,
-                         is_behind_n3 ? SUPPLY_SETTLED : SUPPLY_LACKING);
+                         why == CONFIRMED_TO_N3 ? SUPPLY_SETTLED : SUPPLY_LACKING);
     }
 }
 
