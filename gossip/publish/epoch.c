@@ -102,3 +102,11 @@ bool epoch_may_write(const struct gossip_node *node)
 {
     return start_is_over(&node->amnesia) && !node->amnesia.is_yielding;
 }
+
+bool epoch_is_unconfirmed(const struct gossip_node *node)
+{
+    const struct author *self = node->authors.items[node->self];
+
+    return self->in_run.confirmed < node->amnesia.alone_seq &&
+           self->in_run.confirmed < author_have(self);
+}

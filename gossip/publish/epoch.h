@@ -35,4 +35,7 @@ int epoch_note_reboot(struct gossip_node *node);
  * back. NOMEM. */
 int epoch_save_evidence(struct gossip_node *node, unsigned evidence);
 
+/* Whether no member has confirmed the event of amnesia.alone_seq. */
+bool epoch_is_unconfirmed(const struct gossip_node *node);
+
 #endif

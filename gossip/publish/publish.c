@@ -345,7 +345,7 @@ static int result_after_leaving(struct gossip_node *node, const struct gossip_in
 
 bool publish_may_leave(const struct gossip_node *node)
 {
-    bool may_be_forked = amnesia_is_unconfirmed(node);
+    bool may_be_forked = epoch_is_unconfirmed(node);
 
     if (node->has_left || node->standing.end != NULL)
         return true; /* The result says so. */

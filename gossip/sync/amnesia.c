@@ -457,11 +457,6 @@ static bool has_caught_up(const struct gossip_node *node)
     return !has_keeper;
 }
 
-bool amnesia_is_unconfirmed(const struct gossip_node *node)
-{
-    return own(node)->in_run.confirmed < least(node->amnesia.alone_seq, author_have(own(node)));
-}
-
 static int review_alone(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
@@ -472,7 +467,7 @@ static int review_alone(struct gossip_node *node)
         (amnesia->start == START_ALONE ||
          (node->lasting.start.was_set_back && !has_caught_up(node))))
         seq = self->in_run.first_written;
-    else if (seq != 0 && !amnesia_is_unconfirmed(node) && has_caught_up(node))
+    else if (seq != 0 && !epoch_is_unconfirmed(node) && has_caught_up(node))
         seq = 0;
     if (seq == amnesia->alone_seq || node->space.is_read_only)
         return GOSSIP_OK;

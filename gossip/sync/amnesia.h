@@ -107,7 +107,4 @@ int amnesia_time(struct gossip_node *node);
 uint64_t amnesia_deadline(const struct gossip_node *node);
 void amnesia_check(const struct gossip_node *node, const struct sample *sample);
 
-/* Whether no member has confirmed the event of alone_seq. */
-bool amnesia_is_unconfirmed(const struct gossip_node *node);
-
 #endif
