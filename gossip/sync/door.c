@@ -47,16 +47,24 @@ const struct keyring_entry *door_newest(const struct gossip_node *node)
     return with_secret(&node->keyring, 0);
 }
 
+/* The newest secret that we may hand on; NULL: there is none. */
+static const struct keyring_entry *newest_released(const struct gossip_node *node)
+{
+    for (size_t i = node->keyring.count; i-- > 0;) {
+        const struct keyring_entry *entry = node->keyring.items[i];
+
+        if (entry->has_secret && !entry->is_withheld)
+            return entry;
+    }
+    return NULL;
+}
+
 /* While we withhold a secret, members cannot get it from us. So the one before stays current. */
 bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry)
 {
-    for (size_t i = node->keyring.count; i-- > 0;) {
-        const struct keyring_entry *newest = node->keyring.items[i];
+    const struct keyring_entry *newest = newest_released(node);
 
-        if (newest->has_secret && !newest->is_withheld)
-            return entry->renewal.generation >= newest->renewal.generation;
-    }
-    return true;
+    return newest == NULL || entry->renewal.generation >= newest->renewal.generation;
 }
 
 /* A node that does not answer may know only an older secret, or that of a renewal that has raced
@@ -215,14 +223,12 @@ static bool descends_from(const struct keyring *keyring, const struct keyring_en
     return entry != NULL;
 }
 
-/* The first renewal on the way to our newest secret that a holder of entry may lack and can
- * verify; NULL: we do not know it yet. */
+/* The first renewal on the way to our newest released secret that a holder of entry may lack and
+ * can verify; NULL: we do not know it yet. */
 static const struct keyring_entry *find_next(const struct gossip_node *node,
                                              const struct keyring_entry *entry)
 {
-    const struct keyring_entry *next = door_newest(node);
-
-    for (;;) {
+    for (const struct keyring_entry *next = newest_released(node); next != NULL;) {
         const struct keyring_entry *parent = keyring_parent(&node->keyring, next);
 
         if (parent == NULL || !next->has_secret)
@@ -231,6 +237,7 @@ static const struct keyring_entry *find_next(const struct gossip_node *node,
             return next;
         next = parent;
     }
+    return NULL;
 }
 
 static const uint8_t no_secret[GOSSIP_CLUSTER_SECRET_SIZE];

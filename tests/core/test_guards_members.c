@@ -1217,9 +1217,28 @@ GUARD(pause_is_not_taken_for_stuck)
     }
 }
 
+/* The secret of a rival is withheld, and comes last in the keyring. */
+GUARD(update_leads_to_a_secret_that_may_be_told)
+{
+    int error = GOSSIP_OK;
+
+    halt(2);
+    for (uint8_t i = 1; i <= 2; i++) {
+        const struct gossip_cluster *cluster = make_renewed(world_cluster(halted_world), i);
+
+        assert_int_equal(renewals_take(n1, &cluster->renewal, cluster->gate, &error),
+                         GOSSIP_DATAGRAM_ACCEPTED);
+    }
+    n1->keyring.items[1]->is_withheld = false;
+    OK(door_update(n1, peer_of(n1, n2)->number, n1->keyring.items[0], &elsewhere,
+                   n1->records.hash));
+    assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GUARD_TEST(update_leads_to_a_secret_that_may_be_told),
         GUARD_TEST(member_is_absent_only_past_its_own_limit),
         GUARD_TEST(guest_was_long_away_by_its_own_limit),
         GUARD_TEST(only_newer_word_ends_an_absence),
