@@ -136,15 +136,18 @@ class RenewTest(MembersFixture):
         self.add("b")
         self.renewed("b", 4)
 
-    def test_node_key_is_newer_than_the_store(self):
-        """It has the last renewal, so only those before it are undone."""
+    def restore_under_a_newer_key(self, renewals):
         self.do("a", "backup", self.path("backup"))
-        for _ in range(3):
+        for _ in range(renewals):
             self.do("a", "renew", "cluster")
         self.down("a")
         self.do("a", "renew", "node")
         self.do("a", "restore", self.path("backup"))
         self.up("a")
+
+    def test_node_key_is_newer_than_the_store(self):
+        """It has the last renewal, so only those before it are undone."""
+        self.restore_under_a_newer_key(3)
         (status,) = self.lines("a", "status")
         self.assertEqual((status["renewals"], status["renewals_held"]), (3, 0))
         result = self.call("a", "renew", "cluster", "--force")
@@ -155,14 +158,8 @@ class RenewTest(MembersFixture):
         self.check(gossip("import", "--check", self.path("archive")), OK)
 
     def test_lost_renewals_are_named(self):
-        self.do("a", "backup", self.path("backup"))
-        for _ in range(2):
-            self.do("a", "renew", "cluster")
-        self.down("a")
-        self.do("a", "renew", "node")
-        self.do("a", "restore", self.path("backup"))
+        self.restore_under_a_newer_key(2)
         os.remove(self.key + ".renewals")
-        self.up("a")
         result = self.call("a", "renew", "cluster", "--force")
         self.assertEqual(result.code, OK, result)
         self.assertIn("exports cannot be verified", result.err)
