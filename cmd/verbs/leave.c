@@ -32,8 +32,8 @@ static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms
                       .quiet = true,
                       .writes = true,
                       .patience_ms = timeout_ms > DEFAULT_MS ? (int)timeout_ms : DEFAULT_MS,
-                      .unsure = "it may have left, or first waits for a member, to mend a fork or "
-                                "rule one out: look at `gossip status`, and repeat the command"},
+                      .unsure = "it may have left, or it still waits for a member because it may "
+                                "have a fork: look at `gossip status`, and repeat the command"},
         line->directory);
 
     snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
@@ -91,7 +91,7 @@ const struct command command_leave = {
             "more. You cannot undo this. The machine can come back as a new node.\n",
     .notes =
         "After the timeout it exits with 4, and the node runs on to pass the event on. Repeat\n"
-        "the command: it writes no second event.\n",
+        "the command: it writes no second event. A node with a fork mends it first.\n",
     .json = "{\"dot\":\"n2:6\",\"received_by\":1,\"indirect\":0}",
     .options = options,
     .examples = "  gossip leave --dir n2\n",

@@ -230,8 +230,8 @@ static enum exit_code repeat_earlier(struct cluster_renewal *renewal, uint64_t g
                directory);
 }
 
-/* Gives the node the renewals that it lacks, up to the present one. They have happened, so no
- * silent member stops them. */
+/* Gives the node the renewals that it lacks, up to the present one. The cluster has made them
+ * before, so a silent member does not stop them. */
 static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char *directory)
 {
     uint32_t present = renewal->present->renewal.generation;
@@ -243,7 +243,7 @@ static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char
         return EXIT_OK;
     code = ask(&(struct ask){.method = "GET", .path = "/v1/status", .answer = &renewal->answer},
                directory);
-    /* A node that does not tell, or is of another cluster, will refuse the new key and say why. */
+    /* A node that is too old, or of another cluster, refuses the new key later and says why. */
     if (code != EXIT_OK ||
         !json_read_renewals(renewal->answer.data, renewal->answer.size, &known) ||
         memcmp(known.cluster, renewal->present->key, GOSSIP_KEY_SIZE) != 0 ||
@@ -267,9 +267,8 @@ static enum exit_code repeat_lacking(struct cluster_renewal *renewal, const char
     code = ask_node(renewal, renewal->present, directory, true, false);
     if (code == EXIT_OK)
         complain(
-            "renew: the node lacked renewals, so it may lack evictions too; if any member was put "
-            "out since its backup, see in `gossip members` that it is out, and then renew once "
-            "more");
+            "renew: the node lacked renewals, so it may lack evictions too; if you have evicted or "
+            "removed a member since the backup, do that again, and then renew once more");
     return code;
 }
 

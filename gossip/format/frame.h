@@ -75,8 +75,8 @@ void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],
 /* Finds that hash, lent from the frame. Returns whether there is one. */
 bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash);
 
-/* The field of a copy whose original was written under a former key of the node. It holds that key,
- * which the second lends from the frame. Written after the ttl. */
+/* The field of a copy whose original was written under a former key of the node. It holds that key.
+ * *ret_key is lent from the frame. Written after the ttl. */
 enum { ORIGIN_FIELD_SIZE = 2 + GOSSIP_KEY_SIZE };
 void origin_field_write(uint8_t ret_bytes[ORIGIN_FIELD_SIZE], const uint8_t key[GOSSIP_KEY_SIZE]);
 bool origin_field_find(const struct frame *frame, const uint8_t **ret_key);

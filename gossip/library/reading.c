@@ -22,8 +22,8 @@ static void take_notes(const struct frame *frame, struct event_notes *ret_notes)
     ret_notes->is_void = false;
 }
 
-/* A node may have a new key when it writes a copy. It can name only a former key: one of the same
- * name that is out. */
+/* A node may have a new key when it writes a copy. The copy may name the former key, if that key is
+ * out and has the same name. */
 static const uint8_t *key_of_original(const struct gossip_node *node, uint32_t author,
                                       const struct frame *frame)
 {

@@ -10,7 +10,7 @@ enum {
     STUCK_PERIODS = 30,
     /* While other authors advance, this one may only be waiting for its turn. */
     STUCK_AT_LAST_PERIODS = 600,
-    /* A longer time between two exchanges counts as so long: either node may have slept. */
+    /* The most that the time between two exchanges counts, because a node may have slept. */
     GAP_PERIODS = STUCK_PERIODS / 2,
 };
 

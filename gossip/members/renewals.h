@@ -38,7 +38,7 @@ bool renewals_miss(struct gossip_node *node, uint32_t generation);
 /* The first generation of which this node should ask a peer; 0: none. */
 uint32_t renewals_wanted(const struct gossip_node *node);
 
-/* The greatest generation that the node has with all before it. */
+/* The node has all renewals up to this generation. */
 uint32_t renewals_held(const struct gossip_node *node);
 
 /* Notes a verified certificate of this node, which its hellos may show. */

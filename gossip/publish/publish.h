@@ -25,8 +25,8 @@ struct publication_fields {
     bool leaves;               /* It is no application event, but the last one of this node. */
 };
 
-/* A node that has left can mend no fork: its writes would be lost, and no member would deliver its
- * leaving. So that waits until a fork is mended, or ruled out. */
+/* False while the node may have a fork. After it has left, it cannot mend the fork, and loses the
+ * writes in it. */
 bool publish_may_leave(const struct gossip_node *node);
 
 /* Writes one event with these entries, and nothing else. */

@@ -27,7 +27,7 @@ struct lineage;
 struct original {
     uint64_t hlc;
     uint8_t hash[GOSSIP_HASH_SIZE]; /* Of the original, even if this is a copy. */
-    uint8_t key[GOSSIP_KEY_SIZE];   /* That has written the original. */
+    uint8_t key[GOSSIP_KEY_SIZE];   /* The key that wrote the original. */
     size_t size;
     size_t once_size; /* 0: it has no once key. */
     uint8_t *payload; /* Followed by the once key. */

@@ -13,7 +13,7 @@ enum {
     INTRODUCED_TO = 4,
     INTRODUCED_TO_IF_MANY = 1,
     MANY = 8,
-    /* So many slow rounds ask for a member, unless an address of it is tried before. */
+    /* How often the node asks for a new member in slow rounds, unless it gets an address. */
     SOUGHT_MAX = 8,
     ADDRESSES_SHOWN = 30, /* What fits into a datagram. */
     ENTRY_SIZE = GOSSIP_ID_SIZE + ADDRESS_SIZE,

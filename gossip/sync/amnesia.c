@@ -438,7 +438,7 @@ static int end_wait(struct gossip_node *node)
     return batch_save_number(&node->batch, "cloned", 0);
 }
 
-/* With a member that keeps events, if there is one. */
+/* Whether the node has caught up with a member that keeps events, or has no such member. */
 static bool has_caught_up(const struct gossip_node *node)
 {
     const struct readiness *readiness = &node->goals.readiness;

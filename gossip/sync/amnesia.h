@@ -37,7 +37,7 @@ struct amnesia {
     uint8_t fingerprint[GOSSIP_HASH_SIZE];
     bool is_backup;
     bool is_rebuilt;     /* By a restore or a recovery, at some time. */
-    uint64_t alone_seq;  /* An own event from before a peer answered, or a restore was made up. */
+    uint64_t alone_seq;  /* An own event, written alone or while catching up after a restore. */
     bool yielded_before; /* An earlier start has stopped for a double, which may still run. */
     unsigned evidence; /* Bits of enum gossip_evidence. Not 0: a new epoch opens before the next own
                           event. */
