@@ -11,8 +11,9 @@
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
-/* A page of present values has so many keys, or so many excerpts: a few milliseconds of reading. */
-enum { PAGE_KEYS = 128, PAGE_EXCERPTS = 16 };
+/* A page of present values has so many keys, or so many excerpts, and one of a branch looks at so
+ * many places: a few milliseconds of reading. */
+enum { PAGE_KEYS = 128, PAGE_EXCERPTS = 16, PAGE_PLACES = 1024 };
 
 static void add_next(struct writer *page, enum query_kind kind, const struct place *after)
 {
@@ -217,13 +218,124 @@ static int give_values(struct gossip_node *node, struct query query, struct writ
     return result;
 }
 
+/* Moves *after to the next kept value of its author, or as near to it as one look at the store
+ * leads. Returns 1, or 0 at the end. */
+static int step_to_value(struct gossip_node *node, const uint8_t *author, struct place *after)
+{
+    struct place place = *after;
+    uint8_t last[GOSSIP_ID_SIZE];
+    int result;
+    int order;
+
+    memset(last, UINT8_MAX, sizeof(last));
+    if (place_key(after)[0] == '\0' || place_seq(after) == UINT64_MAX)
+        place_make(place_key(after), last, UINT64_MAX, &place);
+    result = kept_next_place(kept_of(node), &place);
+    if (result <= 0)
+        return result;
+    order = memcmp(place_author(&place), author, GOSSIP_ID_SIZE);
+    place_make(place_key(&place), author,
+               order < 0   ? 0
+               : order > 0 ? UINT64_MAX
+                           : place_seq(&place),
+               after);
+    return 1;
+}
+
+/* Returns 1 if more may follow. Values above our floor came with a peer's floor, and may be of
+ * another branch. */
+static int add_contested_values(struct gossip_node *node, const struct author *author,
+                                struct place *after, struct writer *page)
+{
+    struct kept_event event = {0};
+    int result = 1;
+
+    for (size_t i = 0; i < PAGE_PLACES && result > 0 && page->size < PAGE_ENOUGH; i++) {
+        result = step_to_value(node, author->stored.id, after);
+        if (result <= 0 || place_seq(after) < author->stored.cut ||
+            place_seq(after) > author->stored.floor)
+            continue;
+        event.place = *after;
+        result = kept_get(kept_of(node), &event);
+        if (result > 0 && event.excerpt.seal != NULL)
+            result = add_kept(node, &event, page);
+    }
+    kept_event_clear(&event);
+    return result;
+}
+
+/* Adds the stored events after *after, as far as they are sealed. Returns 1 if more may follow. */
+static int add_contested_events(struct gossip_node *node, const struct author *author,
+                                struct place *after, struct writer *page)
+{
+    struct gossip_dot dot = {author->stored.number, place_seq(after)};
+    struct writer bytes[2] = {{0}};
+    struct excerpt event = {0};
+    int result = 1;
+
+    while (result > 0 && dot.seq < author->stored.have && page->size < PAGE_ENOUGH) {
+        struct writer *next = &bytes[++dot.seq % 2];
+
+        next->size = 0;
+        result = proving_write_after(node, &event, dot, next);
+        if (result >= 0)
+            result = excerpt_read(next->data, next->size, &event) ? event.seal != NULL
+                                                                  : GOSSIP_ERR_DAMAGED;
+        if (result > 0)
+            page_add(page, PAGE_EVENT, next->data, next->size);
+    }
+    free(bytes[0].data);
+    free(bytes[1].data);
+    place_make("", author->stored.id, dot.seq, after);
+    return result > 0 ? dot.seq < author->stored.have : result;
+}
+
+static int add_floor_of_branch(struct gossip_node *node, const struct author *author,
+                               struct writer *page)
+{
+    struct page_author shown;
+    struct writer blob = {0};
+    int result = floor_read_author(node, author->stored.id, &blob, &shown);
+
+    if (result >= 0)
+        result = shown.last.seal != NULL;
+    if (result > 0)
+        page_add_author(page, &shown);
+    free(blob.data);
+    return result;
+}
+
+/* The page stays empty if a pull can bring the branch. */
+static int give_branch(struct gossip_node *node, struct place after, struct writer *page)
+{
+    const struct author *author =
+        after.size == 0 ? NULL : authors_get(&node->authors, place_author(&after));
+    int result;
+
+    if (author == NULL || author->proof == NULL ||
+        !author_is_contested(author, author->stored.floor))
+        return GOSSIP_OK;
+    if (place_key(&after)[0] == '\0' && place_seq(&after) > 0) {
+        result = place_seq(&after) < author->stored.floor
+                     ? GOSSIP_ERR_NOT_FOUND
+                     : add_contested_events(node, author, &after, page);
+    } else if ((result = add_contested_values(node, author, &after, page)) == 0 &&
+               author->stored.have > author->stored.floor) {
+        result = add_floor_of_branch(node, author, page);
+        place_make("", author->stored.id, author->stored.floor, &after);
+    }
+    if (result > 0)
+        add_next(page, QUERY_BRANCH, &after);
+    return result;
+}
+
 static void add_version(const struct gossip_node *node, const struct query *query,
                         struct writer *page)
 {
     const struct floor_marks *marks = &node->floor.marks;
     uint8_t version[PAGE_VERSION_SIZE];
 
-    put_fixed(version, query_is_of_values(query) ? cuts_sum(node) : marks_version(marks), 8);
+    put_fixed(version, query_is_of_floor(query) ? marks_version(marks) : cuts_sum(node), 8);
     put_fixed(version + 8, marks->taken, 8);
     page_add(page, PAGE_VERSION, version, sizeof(version));
 }
@@ -233,7 +345,9 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
     int error;
 
     add_version(node, query, page);
-    if (query_is_of_values(query))
+    if (query->kind == QUERY_BRANCH)
+        error = give_branch(node, query->after, page);
+    else if (!query_is_of_floor(query))
         error = give_values(node, *query, page);
     else if (!node->floor.exists || (query->kind == QUERY_LINKS && floor_is_patched(&node->floor)))
         error = GOSSIP_ERR_NOT_FOUND;

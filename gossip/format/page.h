@@ -38,6 +38,9 @@ enum query_kind {
     /* Instead of QUERY_KEPT, for peers that have RECEIPT_SHARES_LINKS. */
     QUERY_LINKS = 5, /* The links that kept events share. The place has a seal in hex as its key. */
     QUERY_BARE = 6,  /* As QUERY_KEPT, without these links. */
+    /* What is left of a pruned branch of the place's author: the values after the place, then the
+     * author, then its stored events. A place with the empty key and a seq lies among those. */
+    QUERY_BRANCH = 7,
 };
 
 struct query {
@@ -46,16 +49,17 @@ struct query {
     bool is_packed; /* The asker reads PAGE_ROSTER and PAGE_PACKED. */
 };
 
-static inline bool query_is_of_values(const struct query *query)
+static inline bool query_is_of_floor(const struct query *query)
 {
-    return query->kind == QUERY_PLACES || query->kind == QUERY_VALUES;
+    return query->kind != QUERY_PLACES && query->kind != QUERY_VALUES &&
+           query->kind != QUERY_BRANCH;
 }
 
 void query_write(const struct query *query, struct writer *writer);
 bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query);
 
 enum page_item_kind {
-    PAGE_VERSION = 1, /* 16 bytes that change with the floor; for present values, cuts_sum(). */
+    PAGE_VERSION = 1, /* 16 bytes that change with the floor; in other pages, cuts_sum(). */
     PAGE_PROOF = 2,   /* The proof that has cut the next author. */
     PAGE_AUTHOR = 3,
     PAGE_VALUE = 4, /* The excerpt of a put. */
@@ -65,6 +69,7 @@ enum page_item_kind {
     PAGE_LINKS = 8,  /* An author's id, a seal, and the links up to it. */
     PAGE_ROSTER = 9, /* This and the next: roster.h. */
     PAGE_PACKED = 10,
+    PAGE_EVENT = 11, /* The excerpt of any event. */
 };
 
 enum { PAGE_VERSION_SIZE = 16 };

@@ -213,3 +213,9 @@ void holdings_check(const struct gossip_node *node, const struct sample *sample)
     assert(peer->holdings.has_receipt || peer->holdings.flags == 0);
     assert(peer->absence.since_ms <= node->now_ms);
 }
+
+bool holdings_is_before_0_4(const struct peer *peer)
+{
+    return peer->holdings.version != 0 ? peer->holdings.version < GOSSIP_VERSION_NUMBER(0, 4, 0)
+                                       : !peer->searches;
+}

@@ -45,6 +45,7 @@ struct keyed_original {
     uint64_t seq;
     uint8_t hash[BESIDE_HASH_SIZE];
     bool is_put;
+    bool is_replaced; /* By a later event of the branch that has its copy. */
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct beside beside;
     size_t context_count;
@@ -97,6 +98,30 @@ int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
     return GOSSIP_OK;
 }
 
+int lineage_begin_pruned(struct gossip_node *node, uint32_t author, struct lineage **ret_lineage)
+{
+    int error = lineage_begin(node, author, 0, BRANCH_PRUNED, ret_lineage);
+
+    if (error < 0)
+        return error;
+    (*ret_lineage)->context[0].seq = node->authors.items[author]->stored.cut - 1;
+    (*ret_lineage)->is_pruned = true;
+    return GOSSIP_OK;
+}
+
+int lineage_reach_floor(struct lineage *lineage, const struct page_author *floor)
+{
+    int error = GOSSIP_OK;
+
+    lineage->is_pruned = false;
+    for (size_t i = 0; i < floor->mention_count && error >= 0; i++) {
+        const uint8_t *mention = floor->mentions + i * PAGE_MENTION_SIZE;
+
+        error = add_mention(lineage, mention, get_fixed(mention + GOSSIP_ID_SIZE, 8));
+    }
+    return error;
+}
+
 uint32_t lineage_author(const struct lineage *lineage)
 {
     return lineage->branch.author;
@@ -134,7 +159,7 @@ void lineage_set_pruned(struct lineage *lineage, bool is_pruned)
 
 bool lineage_is_forgotten(const struct lineage *lineage)
 {
-    return lineage->origin == BRANCH_FORGOTTEN;
+    return lineage->origin != BRANCH_STORED;
 }
 
 int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
@@ -151,7 +176,7 @@ int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t 
         lineage->branch.first_hlc = frame->hlc;
     }
     lineage->branch.last = seq;
-    if (!lineage->is_pruned)
+    if (!lineage->is_pruned && lineage->origin != BRANCH_PRUNED)
         error = issued_note_branch(&node->reissue, &lineage->branch);
     while (error >= 0 && !lineage->is_pruned && frame_next(&entries, &entry)) {
         if (entry.id != NULL)
@@ -185,6 +210,7 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
     original->seq = lineage->branch.last;
     memcpy(original->hash, lineage->ancestors[lineage->count - 1].hash, BESIDE_HASH_SIZE);
     original->is_put = payload_find(frame, &payload, &size);
+    original->is_replaced = false;
     original->place = lineage->is_pruned ? 0 : lineage->count - 1;
     /* The context of a pruned event is gone, but it had seen its author's events before the cut. */
     original->context_count = lineage->is_pruned ? 1 : lineage->context_count;
@@ -205,6 +231,17 @@ void keyed_original_destroy(struct keyed_original *original)
 const char *keyed_original_key(const struct keyed_original *original)
 {
     return original->key;
+}
+
+void keyed_original_note_later(struct keyed_original *original, const struct lineage *lineage,
+                               const struct frame *frame)
+{
+    struct beside beside;
+
+    if (original->lineage != lineage || lineage->is_pruned || !frame_has_key(frame, original->key))
+        return;
+    beside_field_find(frame, &beside);
+    original->is_replaced |= original->is_put && !beside_names(&beside, original->hash);
 }
 
 bool keyed_original_lacks_past(const struct gossip_node *node,
@@ -273,7 +310,7 @@ static bool has_replaced(const struct gossip_node *node, const void *context,
         const struct known_branch *other = &node->reissue.branches[i];
 
         if (other->author != lineage->branch.author ||
-            known_branch_is_same(other, &lineage->branch))
+            (lineage->origin != BRANCH_PRUNED && known_branch_is_same(other, &lineage->branch)))
             continue;
         if (other->last >= seq && other->first_hlc < write->hlc)
             return false;
@@ -322,6 +359,8 @@ int keyed_original_judge(struct gossip_node *node, struct keyed_original *origin
 
     if (node->keys == NULL)
         return GOSSIP_REISSUED_KEYLESS;
+    if (original->is_replaced)
+        return GOSSIP_REISSUED_REPLACED;
     result = key_index_prepare(node);
     if (result >= 0 && original->is_put && !MUSEUM(REVIVE))
         result =

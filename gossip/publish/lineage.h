@@ -8,6 +8,7 @@
 #ifndef GOSSIP_LINEAGE_H
 #define GOSSIP_LINEAGE_H
 
+#include "gossip/format/page.h"
 #include "gossip/state/state.h"
 
 /* One branch of a forked author, as far as it was read. */
@@ -16,11 +17,17 @@ struct lineage;
 enum branch_origin {
     BRANCH_STORED,
     BRANCH_FORGOTTEN, /* It comes from a peer. */
+    BRANCH_PRUNED,    /* So does this, without its beginning. It may be a branch that we know. */
 };
 
 /* Begins after event last of the author, which is stored or at the floor. DAMAGED, IO, NOMEM. */
 int lineage_begin(struct gossip_node *node, uint32_t author, uint64_t last,
                   enum branch_origin origin, struct lineage **ret_lineage);
+
+/* For a peer's pruned branch. The first begins with its values below the floor. The second takes
+ * the context at that floor, and goes on with the events above. NOMEM. */
+int lineage_begin_pruned(struct gossip_node *node, uint32_t author, struct lineage **ret_lineage);
+int lineage_reach_floor(struct lineage *lineage, const struct page_author *floor);
 
 /* Ends the caller's use. The lineage is freed when no keyed original uses it either. NULL is
  * allowed. */
@@ -49,6 +56,11 @@ void keyed_original_destroy(struct keyed_original *original); /* NULL is allowed
 size_t keyed_original_size(const struct lineage *lineage);
 
 const char *keyed_original_key(const struct keyed_original *original);
+
+/* Call this if the event that lineage_advance() got last has its copy already. If that event has
+ * replaced original, the copy of original gets no key: it would come too late to be replaced. */
+void keyed_original_note_later(struct keyed_original *original, const struct lineage *lineage,
+                               const struct frame *frame);
 
 /* Whether events that it had seen are missing here. A copy that is written now leaves them as
  * siblings. */

@@ -69,8 +69,13 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     payload_find(frame, &payload, &original.size);
     original.bytes = original.size + (is_keyed ? keyed_original_size(lineage) : 0);
     hash = issued_original(frame, hash);
-    if (issued_has(&reissue->issued, hash))
+    if (issued_has(&reissue->issued, hash)) {
+        for (size_t i = 0; i < reissue->waiting_count && is_keyed; i++) {
+            if (reissue->waiting[i].keyed != NULL)
+                keyed_original_note_later(reissue->waiting[i].keyed, lineage, frame);
+        }
         return GOSSIP_OK;
+    }
     while (place < reissue->waiting_count &&
            comes_before(&reissue->waiting[place], frame->hlc, hash))
         place++;

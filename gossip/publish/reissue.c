@@ -266,6 +266,12 @@ static bool may_write(const struct gossip_node *node)
            epoch_may_write(node) && !cuts_key_is_evicted(node, node->identity->key);
 }
 
+bool reissue_rests(const struct reissue *reissue)
+{
+    return reissue->has_issued && !reissue->is_due && reissue->fetching == 0 &&
+           reissue->waiting_count == 0;
+}
+
 int reissue_time(struct gossip_node *node)
 {
     struct reissue *reissue = &node->reissue;
@@ -296,7 +302,7 @@ int reissue_time(struct gossip_node *node)
     if (error >= 0)
         error = branch_fetches_go_on(node);
     /* Fetch all branches first, so that the events are written in order. */
-    if (error < 0 || reissue->fetching > 0 || reissue->waiting_count == 0)
+    if (error < 0 || reissue->fetching > 0 || reissue->awaits_pages || reissue->waiting_count == 0)
         return error;
     if (has_learnt(node, &is_alone))
         return write_waiting(node);
@@ -324,7 +330,7 @@ uint64_t reissue_deadline(const struct gossip_node *node)
         if (fetch->stage != BRANCH_DONE && fetch->due_ms < deadline)
             deadline = fetch->due_ms;
     }
-    if (reissue->fetching > 0 || reissue->waiting_count == 0)
+    if (reissue->fetching > 0 || reissue->awaits_pages || reissue->waiting_count == 0)
         return deadline;
     if (has_learnt(node, &is_alone))
         return node->now_ms;

@@ -96,6 +96,7 @@ struct reissue {
     size_t waiting_capacity;
     size_t waiting_bytes;
     bool has_forgotten_put; /* One of them is a put that this store had lost. */
+    bool awaits_pages;      /* They are of a pruned branch that is still being read. */
     bool has_diverged;      /* Some author has: a floor waits for its copies. */
     bool is_full;      /* There was no room for all events: search again when these are written. */
     bool seeks;        /* A peer may have a branch that we have not asked for. */
@@ -142,6 +143,9 @@ void reissue_arrived(struct gossip_node *node, uint32_t author, uint32_t peer, s
 /* Takes in a peer's answer about an own author. Returns false if it does not answer our
  * question. */
 bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, uint64_t have);
+
+/* Whether all events of the branches that were fetched have their copies. */
+bool reissue_rests(const struct reissue *reissue);
 
 int reissue_time(struct gossip_node *node);
 uint64_t reissue_deadline(const struct gossip_node *node);

@@ -14,6 +14,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/pages.h"
+#include "gossip/sync/pruned_branch.h"
 #include "gossip/values/key_index.h"
 
 enum {
@@ -26,6 +27,8 @@ enum {
     AUDITS_MAX = 32,
     /* A comparison that takes longer lets another peer have its turn. */
     HOURS_MAX = 24,
+    /* So long it waits for copies to be written. Then it is repeated later. */
+    COPIES_MS = 60000,
 };
 
 struct audit {
@@ -36,6 +39,10 @@ struct audit {
     struct gossip_vclock clock;      /* What the peer had confirmed by then. */
     bool corrects;                   /* We look for revived values. Else for missing ones. */
     bool must_repeat;
+    bool reads_branches;
+    bool is_over;
+    uint64_t copies_ms; /* Between two branches: when to stop waiting. Else 0. */
+    struct pruned_branch branch;
     struct recount recount;
     struct floor_commit commit;
 };
@@ -47,6 +54,7 @@ void audit_clear(struct gossip_node *node)
     node->peers.items[node->audits.present->fetch.peer]->audit_ms =
         node->now_ms + absence_hour_ms(node) / 60;
     fetch_clear(&node->audits.present->fetch);
+    pruned_branch_end(node, &node->audits.present->branch);
     floor_commit_clear(&node->audits.present->commit);
     gossip_vclock_clear(&node->audits.present->clock);
     free(node->audits.present);
@@ -143,11 +151,13 @@ int audit_review(struct gossip_node *node, uint32_t number)
     const struct peer *peer = node->peers.items[number];
     const struct rate rate = {1, absence_hour_ms(node), AUDITS_MAX};
     uint8_t stamp[AUDIT_STAMP_SIZE];
+    bool reads_branches;
     int result;
 
     if (why_not_compare(node, peer) != NULL)
         return GOSSIP_OK;
-    put_fixed(stamp, node->floor.marks.taken, 8);
+    reads_branches = pruned_branch_may_be_at(node, peer);
+    put_fixed(stamp, node->floor.marks.taken | (uint64_t)reads_branches << 63, 8);
     put_fixed(stamp + 8, peer->holdings.revision, 8);
     put_fixed(stamp + 16, peer->holdings.cuts, 8);
     result = was_compared(node, peer, stamp);
@@ -162,6 +172,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
         return GOSSIP_ERR_NOMEM;
     memcpy(node->audits.present->stamp, stamp, AUDIT_STAMP_SIZE);
     node->audits.present->corrects = corrects(node, peer);
+    node->audits.present->reads_branches = reads_branches;
     node->audits.present->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
     floor_commit_begin(node, kept_of(node), &node->audits.present->commit);
     fetch_start(node, number, &node->audits.present->fetch);
@@ -288,7 +299,8 @@ static int finish(struct gossip_node *node, struct audit *audit)
 {
     struct peer *peer = node->peers.items[audit->fetch.peer];
 
-    fetch_clear(&audit->fetch);
+    audit->is_over = true;
+    audit->copies_ms = 0;
     if (audit->must_repeat)
         return GOSSIP_OK;
     if (node->floor.exists)
@@ -297,6 +309,46 @@ static int finish(struct gossip_node *node, struct audit *audit)
     peer->holdings.is_audited = true;
     memcpy(peer->holdings.audit_stamp, audit->stamp, AUDIT_STAMP_SIZE);
     return GOSSIP_OK;
+}
+
+/* The list of values has ended, or a branch. */
+static int end_part(struct gossip_node *node, struct audit *audit)
+{
+    fetch_clear(&audit->fetch);
+    pruned_branch_end(node, &audit->branch);
+    if (!audit->reads_branches)
+        return finish(node, audit);
+    audit->must_repeat |= node->reissue.is_full;
+    audit->copies_ms = node->now_ms + COPIES_MS;
+    return GOSSIP_OK;
+}
+
+/* The stamp is saved only after the copies, so that a crash loses none of them. */
+static int begin_branch(struct gossip_node *node, struct audit *audit)
+{
+    struct query query;
+    int result = 0;
+
+    if (reissue_rests(&node->reissue))
+        result = pruned_branch_begin(node, &audit->branch, &query);
+    else
+        audit->must_repeat = true;
+    if (result <= 0)
+        return result < 0 ? result : finish(node, audit);
+    audit->copies_ms = 0;
+    return ask(node, &query, 0);
+}
+
+static int read_branch(struct gossip_node *node, struct audit *audit)
+{
+    struct reader page = {audit->fetch.bytes, audit->fetch.size, 0, false};
+    struct query query = audit->fetch.query;
+    int result = has_same_cuts(node, &page) ? pruned_branch_read(node, &audit->branch, page, &query)
+                                            : GOSSIP_ERR_FORGED;
+
+    if (result < 0)
+        return result;
+    return result > 0 ? ask(node, &query, PAUSE_MS) : end_part(node, audit);
 }
 
 static int read_page(struct gossip_node *node, struct audit *audit)
@@ -328,7 +380,7 @@ static int read_page(struct gossip_node *node, struct audit *audit)
          place_compare(&next.after, &audit->fetch.query.after) <= 0))
         return GOSSIP_ERR_FORGED;
     return item.kind == PAGE_NEXT || next.kind == QUERY_VALUES ? ask(node, &next, pause_ms)
-                                                               : finish(node, audit);
+                                                               : end_part(node, audit);
 }
 
 enum gossip_verdict audit_receive_page(struct gossip_node *node, uint32_t peer,
@@ -347,18 +399,26 @@ int audit_time(struct gossip_node *node)
     if (audit == NULL)
         return GOSSIP_OK;
     if (audit->fetch.state == FETCH_WHOLE)
-        error = read_page(node, audit);
+        error = audit->branch.lineage != NULL ? read_branch(node, audit) : read_page(node, audit);
+    if (error >= 0 && audit->copies_ms != 0 && audit_deadline(node) <= node->now_ms)
+        error = begin_branch(node, audit);
     if (error >= 0)
         error = fetch_time(node, &audit->fetch);
     if (error < 0 || audit->fetch.state == FETCH_FAILED || audit->end_ms <= node->now_ms ||
-        (audit->fetch.state == FETCH_IDLE && !audit_has_work(node)))
+        (audit->is_over && !audit_has_work(node)))
         audit_clear(node);
     return error == GOSSIP_ERR_FORGED || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
 }
 
 uint64_t audit_deadline(const struct gossip_node *node)
 {
-    return node->audits.present == NULL ? UINT64_MAX : fetch_deadline(&node->audits.present->fetch);
+    const struct audit *audit = node->audits.present;
+
+    if (audit == NULL)
+        return UINT64_MAX;
+    if (audit->copies_ms != 0)
+        return reissue_rests(&node->reissue) ? node->now_ms : audit->copies_ms;
+    return fetch_deadline(&audit->fetch);
 }
 
 bool audit_has_work(const struct gossip_node *node)
@@ -380,7 +440,7 @@ int audit_work(struct gossip_node *node, struct gossip_notice *ret_notice)
     audit->commit.marks.found += found;
     error = floor_commit_save(node, &audit->commit);
     kept_changes_clear(&audit->commit.changes);
-    if (error < 0 || audit->fetch.state == FETCH_IDLE)
+    if (error < 0 || audit->is_over)
         audit_clear(node);
     return error < 0 ? error : found > 0;
 }

@@ -8,6 +8,8 @@
  *
  * A node that takes values in this way can be lied to. So those of its peers that lack no value
  * read its list too, and delete again what they know to be replaced (floors/revived.h).
+ *
+ * The owner of a fork then reads what the peer has left of its branches (pruned_branch.h).
  */
 #ifndef GOSSIP_AUDIT_H
 #define GOSSIP_AUDIT_H

@@ -254,7 +254,7 @@ static struct offered_page *place_for(struct gossip_node *node, uint32_t peer)
 static int write_page(struct gossip_node *node, const struct query *query,
                       struct offered_page *offered)
 {
-    bool is_of_floor = !query_is_of_values(query);
+    bool is_of_floor = query_is_of_floor(query);
     struct writer *page = &offered->page;
     size_t read = 0;
     const struct peer *peer = node->peers.items[offered->peer];
@@ -302,8 +302,7 @@ static int would_copy_again(struct gossip_node *node, struct peer *peer)
     struct issued issued = {0};
     int error;
 
-    if (peer->holdings.version != 0 ? peer->holdings.version >= GOSSIP_VERSION_NUMBER(0, 4, 0)
-                                    : peer->searches)
+    if (!holdings_is_before_0_4(peer))
         return 0;
     if (!peer->holdings.misreads_floor && node->authors.cut != NULL) {
         error = issued_find_kept(node, peer->certificate.key, &issued);
@@ -314,6 +313,20 @@ static int would_copy_again(struct gossip_node *node, struct peer *peer)
             return error;
     }
     return peer->holdings.misreads_floor;
+}
+
+/* Only its own key gets the events behind an author's cut. */
+static bool may_ask(const struct gossip_node *node, const struct peer *peer,
+                    const struct query *query)
+{
+    const struct author *author = query->kind != QUERY_BRANCH || query->after.size == 0
+                                      ? NULL
+                                      : authors_get(&node->authors, place_author(&query->after));
+
+    if (peer->has_left)
+        return query->kind == QUERY_AUTHORS && !MUSEUM(NEVER_TOLD);
+    return author == NULL ||
+           memcmp(author->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0;
 }
 
 enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct reader message,
@@ -328,7 +341,7 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
     if (message.failed ||
         !query_read(message.data + message.offset, message.size - message.offset, &query))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (node->peers.items[peer]->has_left && (query.kind != QUERY_AUTHORS || MUSEUM(NEVER_TOLD)))
+    if (!may_ask(node, node->peers.items[peer], &query))
         return GOSSIP_DATAGRAM_REFUSED;
     if (!serve_may_answer(node) || !serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;

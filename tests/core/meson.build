@@ -9,6 +9,7 @@ programs = {
   'contexts': {'wrap': allocations},
   'deadlines': {'wrap': allocations},
   'deleted': {},
+  'guards_branches': {'with': support, 'sources': files('halted.c')},
   'guards_floors': {'with': support, 'sources': files('halted.c')},
   'guards_members': {'with': support, 'sources': files('halted.c')},
   'guards_sync': {'with': support, 'sources': files('halted.c')},

@@ -1273,7 +1273,7 @@ GUARD(pages_go_only_to_members_that_ask_well)
     assert_true(peer_of(n1, n2)->read_bytes > 65536);
     for (unsigned kind = 0; kind < 256; kind++)
         assert_int_equal(query_read((uint8_t[]){(uint8_t)kind}, 1, &query),
-                         kind % 128 >= 1 && kind % 128 <= 6);
+                         kind % 128 >= 1 && kind % 128 <= 7);
     assert_false(query_read(ask + 18, 0, &query));
 
     for (size_t i = 0; i < 2; i++) {

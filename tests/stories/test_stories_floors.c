@@ -284,6 +284,76 @@ static void fork_below_floor(struct story *story)
     end_with(story, "second");
 }
 
+/* n1 gets only the first event that n3 will forget, so it can prove the fork. n4 gets the rest. */
+static struct world *begin_pruned_branch(struct story *story)
+{
+    struct world *world = begin(story, 4, 0);
+
+    story_puts(world, 1, "old");
+    story_meet(world);
+    story_back_up(world, 2);
+    story_tells(world, 2, "first");
+    story_meet(world);
+    world_stop(world, 0);
+    world_run(world, ABSENT);
+    return world;
+}
+
+static void fork_pruned_branch(struct world *world)
+{
+    story_set_back(world, 2);
+    story_tells(world, 2, "second");
+    world_start(world, 0);
+    story_link(world, 0, 2);
+    settle(world);
+}
+
+/* The seed chooses whether n4 stores more events above its floor. */
+static void holder_has_pruned_the_branch(struct story *story)
+{
+    struct world *world = begin_pruned_branch(story);
+    bool has_more = story->seed % 2 == 0;
+
+    world_isolate(world, 1);
+    world_run(world, ABSENT);
+    story_puts(world, 2, "kept");
+    prunes_all(world, 3);
+    for (unsigned i = 0; i < 100 && has_more; i++)
+        story_tells(world, 2, "stored");
+    if (has_more)
+        story_puts(world, 2, "stored");
+    world_run(world, STORY_SECOND_MS);
+    fork_pruned_branch(world);
+    world_rejoin(world, 1);
+    story_meet(world);
+    settle(world);
+    assert_int_equal(story_stats(world, 2).reissued, has_more ? 104 : 3);
+    restart(world, 2);
+    settle(world);
+    assert_int_equal(story_stats(world, 2).reissued, 0);
+    end_with(story, has_more ? "stored" : "kept old");
+}
+
+/* n2 has the whole branch, and comes back when "two" has its copy. "one" must not return. */
+static void whole_branch_comes_after_the_pruned_one(struct story *story)
+{
+    struct world *world = begin_pruned_branch(story);
+
+    story_puts(world, 2, "one");
+    story_puts(world, 2, "two");
+    prunes_all(world, 3);
+    world_stop(world, 1);
+    fork_pruned_branch(world);
+    world_heal(world);
+    settle(world);
+    settle(world);
+    assert_int_equal(story_stats(world, 2).reissued, 3);
+    world_start(world, 1);
+    settle(world);
+    assert_int_equal(story_stats(world, 2).reissued, 4);
+    end_with(story, "two old");
+}
+
 /* n2 and n3 prune before they meet n1, which has pruned too. They are still new. */
 static void joiners_have_floors(struct story *story)
 {
@@ -589,6 +659,18 @@ static void test_fork_below_floor(void **state)
     story_tell_over(fork_below_floor, WORLD_SQLITE, 3);
 }
 
+static void test_holder_has_pruned_the_branch(void **state)
+{
+    (void)state;
+    story_tell_over(holder_has_pruned_the_branch, WORLD_SQLITE, 4);
+}
+
+static void test_whole_branch_comes_after_the_pruned_one(void **state)
+{
+    (void)state;
+    story_tell_over(whole_branch_comes_after_the_pruned_one, WORLD_SQLITE, 2);
+}
+
 static void test_ttl_spares_the_other_branch(void **state)
 {
     (void)state;
@@ -732,6 +814,8 @@ int main(void)
         STORY_TEST(once_request_holds_pruning),
         STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),
+        STORY_TEST(whole_branch_comes_after_the_pruned_one),
+        STORY_TEST(holder_has_pruned_the_branch),
         STORY_TEST(ttl_spares_the_other_branch),
         STORY_TEST(fork_without_proof),
         STORY_TEST(fork_of_a_former_key),

@@ -145,6 +145,7 @@ FIELD_OWNERS = {
     "publish/originals": ["reissue.waiting", "reissue.waiting_count", "reissue.waiting_bytes", "reissue.is_full",
                           "reissue.has_forgotten_put"],
     "publish/reissue": ["reissue"],
+    "sync/pruned_branch": ["reissue.awaits_pages"],
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],
     "floors/prune": ["floor.still_ms"],

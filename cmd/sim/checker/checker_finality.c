@@ -159,8 +159,9 @@ bool checker_judge_copy(struct checker *checker, unsigned number, uint32_t copy)
     for (uint32_t put = original_of(checker, copy); put != copy; put = next_issue(checker, put)) {
         is_told = is_told || can_tell(checker, node, put);
         for (uint32_t i = 0; i < copy && !may_be_replaced; i++)
-            may_be_replaced = event_set_has(&node->delivered, i) &&
-                              (has_seen(checker, i, put) || misleads(checker, i, put));
+            may_be_replaced =
+                event_set_has(&node->delivered, i) &&
+                (has_seen(checker, original_of(checker, i), put) || misleads(checker, i, put));
     }
     checker->history.events[copy].is_in_doubt = !is_told;
     return may_be_replaced && event_at(checker, copy)->payload != NULL;

@@ -1,0 +1,128 @@
+#include "gossip/sync/pruned_branch.h"
+
+#include <string.h>
+
+#include "gossip/floors/proving.h"
+#include "gossip/members/holdings.h"
+#include "gossip/publish/originals.h"
+
+/* If our own floor has passed the cut, we cannot tell which puts of our branch were replaced. */
+static bool is_sought(const struct gossip_node *node, const struct author *author)
+{
+    return is_forked_own(node, author) && author->stored.floor < author->stored.cut;
+}
+
+bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer)
+{
+    if (node->has_left || (peer->holdings.flags & RECEIPT_TAKES_VALUES) == 0 ||
+        holdings_is_before_0_4(peer))
+        return false;
+    for (const struct author *author = node->authors.cut; author != NULL;
+         author = author->next_cut) {
+        if (is_sought(node, author))
+            return true;
+    }
+    return false;
+}
+
+int pruned_branch_begin(struct gossip_node *node, struct pruned_branch *branch,
+                        struct query *ret_query)
+{
+    while (branch->authors < node->authors.count) {
+        const struct author *author = node->authors.items[branch->authors++];
+        int error;
+
+        if (!is_sought(node, author))
+            continue;
+        branch->seq = 0;
+        *ret_query = (struct query){.kind = QUERY_BRANCH};
+        place_make("", author->stored.id, 0, &ret_query->after);
+        error = lineage_begin_pruned(node, author->stored.number, &branch->lineage);
+        return error < 0 ? error : 1;
+    }
+    return 0;
+}
+
+static bool is_behind_cut(const struct gossip_node *node, const struct author *author,
+                          const struct excerpt *excerpt)
+{
+    return memcmp(excerpt->author, author->stored.id, GOSSIP_ID_SIZE) == 0 &&
+           author_is_contested(author, excerpt->seq) &&
+           proving_check(node, author->stored.key, author->stored.epoch, excerpt);
+}
+
+static int read_floor(struct gossip_node *node, struct pruned_branch *branch,
+                      const struct page_item *item)
+{
+    const struct author *author = node->authors.items[lineage_author(branch->lineage)];
+    struct page_author shown;
+
+    if (branch->seq != 0 || !page_read_author(item, &shown) || shown.last.seq == 0 ||
+        !is_behind_cut(node, author, &shown.last))
+        return GOSSIP_ERR_FORGED;
+    branch->seq = shown.last.seq;
+    memcpy(branch->hash, shown.last.hash, GOSSIP_HASH_SIZE);
+    return lineage_reach_floor(branch->lineage, &shown);
+}
+
+/* Values come by place, and events in the order of their chain. */
+static int read_event(struct gossip_node *node, struct pruned_branch *branch,
+                      const struct page_item *item, struct place *after)
+{
+    const struct author *author = node->authors.items[lineage_author(branch->lineage)];
+    struct excerpt event;
+    struct place place;
+
+    if (branch->seq == 0) {
+        if (item->kind != PAGE_VALUE || !page_read_kept(item, &event, &place) ||
+            place_compare(&place, after) <= 0)
+            return GOSSIP_ERR_FORGED;
+        *after = place;
+    } else {
+        if (item->kind != PAGE_EVENT || !excerpt_read(item->bytes, item->size, &event) ||
+            memcmp(event.previous, branch->hash, GOSSIP_HASH_SIZE) != 0)
+            return GOSSIP_ERR_FORGED;
+        branch->seq = event.seq;
+        memcpy(branch->hash, event.hash, GOSSIP_HASH_SIZE);
+    }
+    if (!is_behind_cut(node, author, &event))
+        return GOSSIP_ERR_FORGED;
+    return originals_note(node, branch->lineage, event.seq, event.hash, &event.frame);
+}
+
+int pruned_branch_read(struct gossip_node *node, struct pruned_branch *branch, struct reader page,
+                       struct query *query)
+{
+    const uint8_t *id = node->authors.items[lineage_author(branch->lineage)]->stored.id;
+    struct place after = query->after;
+    struct page_item item = {0};
+    uint64_t seq = branch->seq;
+    struct query next;
+    int error = GOSSIP_OK;
+
+    while (error >= 0 && page_next(&page, &item) && item.kind != PAGE_NEXT)
+        error = item.kind == PAGE_AUTHOR ? read_floor(node, branch, &item)
+                                         : read_event(node, branch, &item, &after);
+    /* A later event of the branch may have replaced these. */
+    node->reissue.awaits_pages = node->reissue.waiting_count > 0;
+    if (error < 0 || page.failed)
+        return error < 0 ? error : GOSSIP_ERR_FORGED;
+    if (item.kind != PAGE_NEXT)
+        return 0;
+    if (branch->seq != 0) {
+        place_make("", id, branch->seq, &query->after);
+        return branch->seq > seq ? 1 : GOSSIP_ERR_FORGED;
+    }
+    if (!query_read(item.bytes, item.size, &next) || place_compare(&next.after, &after) < 0 ||
+        place_compare(&next.after, &query->after) <= 0)
+        return GOSSIP_ERR_FORGED;
+    place_make(place_key(&next.after), id, place_seq(&next.after), &query->after);
+    return 1;
+}
+
+void pruned_branch_end(struct gossip_node *node, struct pruned_branch *branch)
+{
+    lineage_release(branch->lineage);
+    branch->lineage = NULL;
+    node->reissue.awaits_pages = false;
+}

@@ -1,0 +1,36 @@
+/*
+ * Reads what a peer has left of a branch of ours whose beginning it has pruned: the values below
+ * its floor, then the events above. No pull can bring these, so they come as excerpts, at the end
+ * of a comparison of values (audit.h). docs/reference/protocol.md, "The owner writes again".
+ */
+#ifndef GOSSIP_PRUNED_BRANCH_H
+#define GOSSIP_PRUNED_BRANCH_H
+
+#include "gossip/format/page.h"
+#include "gossip/state/state.h"
+
+/* All zero: before the first author. */
+struct pruned_branch {
+    struct lineage *lineage;
+    uint32_t authors;               /* So many were looked at; the last one is being read. */
+    uint64_t seq;                   /* The floor, then the last event; 0 among the values. */
+    uint8_t hash[GOSSIP_HASH_SIZE]; /* Of that event. */
+};
+
+/* Whether this peer may have pruned such a branch, and can show it. */
+bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer);
+
+/* Begins with the next own author that has forked. Returns 1 and its first query, or 0 if none is
+ * left. Call it only if reissue_rests(): a whole branch gives better copies. NOMEM. */
+int pruned_branch_begin(struct gossip_node *node, struct pruned_branch *branch,
+                        struct query *ret_query);
+
+/* Reads the answer to *query after its version, and notes the events to be written again. Returns 1
+ * and the next query, or 0 at the author's end. FORGED, NOMEM. */
+int pruned_branch_read(struct gossip_node *node, struct pruned_branch *branch, struct reader page,
+                       struct query *query);
+
+/* Lets the node write what was noted. */
+void pruned_branch_end(struct gossip_node *node, struct pruned_branch *branch);
+
+#endif
