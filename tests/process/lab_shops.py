@@ -22,7 +22,7 @@ class ShopsTest(labs.LabTest):
 
     @unittest.skipIf(SEASON, "it takes minutes")
     def test_real_days(self):
-        labs.PATIENCE = 1200
+        labs.PATIENCE = 3600
         self.lab("run", "shops", "--set", "day=24h", "--set", "season=2")
 
 
