@@ -90,8 +90,8 @@ const struct command command_leave = {
             "the node. Its events and values still count, and nobody keeps events for it any\n"
             "more. You cannot undo this. The machine can come back as a new node.\n",
     .notes =
-        "After the timeout it exits with 4, and the node runs on to pass the event on. Repeat\n"
-        "the command: it writes no second event. A node with a fork mends it first.\n",
+        "After the timeout it exits with 4, and the node runs on. Repeat the command: it writes\n"
+        "no second event. A node with a fork mends it first.\n",
     .json = "{\"dot\":\"n2:6\",\"received_by\":1,\"indirect\":0}",
     .options = options,
     .examples = "  gossip leave --dir n2\n",

@@ -108,3 +108,12 @@ bool proving_check(const struct gossip_node *node, const uint8_t *key, const uin
                       count < excerpt->link_count ? excerpt->links + count * PROOF_LINK_SIZE
                                                   : NULL);
 }
+
+bool proving_check_mentions(const struct gossip_node *node, const struct page_author *shown)
+{
+    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
+
+    for (size_t i = 0; i < shown->mention_count; i++)
+        mentions_hash_add(node->crypto, hash, shown->mentions + i * PAGE_MENTION_SIZE);
+    return memcmp(hash, shown->last.mentions_hash, sizeof(hash)) == 0;
+}

@@ -4,7 +4,7 @@
 #ifndef GOSSIP_PROVING_H
 #define GOSSIP_PROVING_H
 
-#include "gossip/format/excerpt.h"
+#include "gossip/format/page.h"
 #include "gossip/state/state.h"
 
 /* Appends the excerpt of an event above the floor to a writer that can grow. NOT_FOUND (nothing
@@ -19,5 +19,8 @@ int proving_write_after(struct gossip_node *node, const struct excerpt *earlier,
 /* Whether an excerpt was written by the author with this key and epoch. */
 bool proving_check(const struct gossip_node *node, const uint8_t *key, const uint8_t *epoch,
                    const struct excerpt *excerpt);
+
+/* Whether an author's context at a floor names the authors that its last event does. */
+bool proving_check_mentions(const struct gossip_node *node, const struct page_author *shown);
 
 #endif

@@ -72,11 +72,8 @@ static int take_proof(struct gossip_node *node, const struct page_item *item)
 static bool is_proven(const struct gossip_node *node, const struct page_author *shown)
 {
     const struct author *author = authors_get(&node->authors, shown->last.author);
-    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
 
-    for (size_t i = 0; i < shown->mention_count; i++)
-        mentions_hash_add(node->crypto, hash, shown->mentions + i * PAGE_MENTION_SIZE);
-    return memcmp(hash, shown->last.mentions_hash, sizeof(hash)) == 0 &&
+    return proving_check_mentions(node, shown) &&
            ((author != NULL && author_is_contested(author, shown->last.seq)) ||
             proving_check(node, shown->key, shown->epoch, &shown->last));
 }

@@ -30,6 +30,8 @@ const uint8_t *issued_original(const struct frame *frame, const uint8_t *hash)
 void issued_look_again(struct gossip_node *node)
 {
     node->reissue.has_issued = false; /* An event written again may now be cut off. */
+    node->reissue.is_cut = true;
+    node->reissue.cut_ms = node->now_ms;
     node->reissue.is_due = true;
     node->reissue.seeks = true;
     node->reissue.learn_ms = 0;

@@ -235,18 +235,18 @@ void publication_hand_out(struct gossip *gossip, struct publication *publication
 
 bool publication_begin(struct gossip *gossip)
 {
-    while (gossip->next != NULL && !fate_begin(gossip->next->fate)) {
-        struct publication *withdrawn = gossip->next;
-        struct publication *before = NULL;
+    struct publication *next = gossip->next;
+    struct publication *before = NULL;
 
-        for (struct publication *at = gossip->first; at != withdrawn; at = at->next)
-            before = at;
-        gossip->next = withdrawn->next;
-        take_out(gossip, before, withdrawn);
-        withdrawn->result.error = GOSSIP_ERR_STOPPED;
-        publication_hand_out(gossip, withdrawn);
-    }
-    return gossip->next != NULL;
+    if (fate_begin(next->fate))
+        return true;
+    for (struct publication *at = gossip->first; at != next; at = at->next)
+        before = at;
+    gossip->next = next->next;
+    take_out(gossip, before, next);
+    next->result.error = GOSSIP_ERR_STOPPED;
+    publication_hand_out(gossip, next);
+    return false;
 }
 
 void publication_finish(struct gossip *gossip, const struct gossip_result *result)

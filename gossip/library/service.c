@@ -16,7 +16,7 @@
 #include "gossip/library/poison.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/absence.h"
-#include "gossip/publish/publish.h"
+#include "gossip/sync/leaving.h"
 #include "gossip/state/museum.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
@@ -410,7 +410,7 @@ static bool may_step_next(const struct gossip *gossip)
     const struct publication *next = gossip->next;
 
     if (next != NULL && next->terms != NULL && next->terms->leaves &&
-        gossip->options.transport != NULL && !publish_may_leave(gossip->node))
+        gossip->options.transport != NULL && !leaving_may_begin(gossip->node))
         return false;
     return next != NULL && gossip_node_may_publish(gossip->node) &&
            ((next->terms != NULL && next->terms->deletes) || !room_is_awaited(gossip));

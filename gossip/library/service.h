@@ -180,7 +180,7 @@ bool retention_must_wait(const struct gossip *gossip, bool ignores_exports);
 bool retention_has_work(const struct gossip *gossip);
 int retention_work(struct gossip *gossip);
 
-/* Ends the next publications that are withdrawn. Returns whether one is left to write. */
+/* Whether the next publication is to be written. Ends it if it is withdrawn. */
 bool publication_begin(struct gossip *gossip);
 
 /* Turns the first publication into its result. */

@@ -45,6 +45,7 @@ struct keyed_original {
     uint64_t seq;
     uint8_t hash[BESIDE_HASH_SIZE];
     bool is_put;
+    bool is_pruned;
     bool is_replaced; /* By a later event of the branch that has its copy. */
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct beside beside;
@@ -210,6 +211,7 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
     original->seq = lineage->branch.last;
     memcpy(original->hash, lineage->ancestors[lineage->count - 1].hash, BESIDE_HASH_SIZE);
     original->is_put = payload_find(frame, &payload, &size);
+    original->is_pruned = lineage->is_pruned;
     original->is_replaced = false;
     original->place = lineage->is_pruned ? 0 : lineage->count - 1;
     /* The context of a pruned event is gone, but it had seen its author's events before the cut. */
@@ -231,6 +233,12 @@ void keyed_original_destroy(struct keyed_original *original)
 const char *keyed_original_key(const struct keyed_original *original)
 {
     return original->key;
+}
+
+bool keyed_original_knows_less(const struct keyed_original *original, const struct lineage *lineage)
+{
+    return original->is_pruned && !lineage->is_pruned &&
+           lineage_is_forgotten(original->lineage) == lineage_is_forgotten(lineage);
 }
 
 void keyed_original_note_later(struct keyed_original *original, const struct lineage *lineage,

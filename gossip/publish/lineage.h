@@ -57,6 +57,10 @@ size_t keyed_original_size(const struct lineage *lineage);
 
 const char *keyed_original_key(const struct keyed_original *original);
 
+/* Whether lineage knows what its last event had seen, and original, the same event, does not. */
+bool keyed_original_knows_less(const struct keyed_original *original,
+                               const struct lineage *lineage);
+
 /* Call this if the event that lineage_advance() got last has its copy already. If that event has
  * replaced original, the copy of original gets no key: it would come too late to be replaced. */
 void keyed_original_note_later(struct keyed_original *original, const struct lineage *lineage,

@@ -52,6 +52,26 @@ static int copy_original(struct original *original, struct lineage *lineage,
     return GOSSIP_OK;
 }
 
+/* A value that came from below a floor waits, and now its whole branch says what it had replaced.
+ */
+static int complete(struct reissue *reissue, struct original *original, struct lineage *lineage,
+                    const struct frame *frame)
+{
+    size_t bytes = original->size + keyed_original_size(lineage);
+    struct keyed_original *keyed;
+
+    if (original->keyed == NULL || !keyed_original_knows_less(original->keyed, lineage))
+        return GOSSIP_OK;
+    keyed = keyed_original_create(lineage, frame);
+    if (keyed == NULL)
+        return GOSSIP_ERR_NOMEM;
+    keyed_original_destroy(original->keyed);
+    original->keyed = keyed;
+    reissue->waiting_bytes += bytes - original->bytes;
+    original->bytes = bytes;
+    return GOSSIP_OK;
+}
+
 int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
                    const uint8_t hash[GOSSIP_HASH_SIZE], const struct frame *frame)
 {
@@ -81,7 +101,7 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
         place++;
     for (size_t i = 0; i < reissue->waiting_count; i++) {
         if (memcmp(reissue->waiting[i].hash, hash, GOSSIP_HASH_SIZE) == 0)
-            return GOSSIP_OK;
+            return is_keyed ? complete(reissue, &reissue->waiting[i], lineage, frame) : GOSSIP_OK;
     }
     /* A small put must not overtake one that had no room: it could not replace that one's copy. */
     if (reissue->is_full || reissue->waiting_count == REISSUES_MAX ||

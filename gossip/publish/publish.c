@@ -10,7 +10,6 @@
 
 #include "gossip/base/least.h"
 #include "gossip/history/coverage.h"
-#include "gossip/members/holdings.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/state/museum.h"
@@ -341,22 +340,6 @@ static int result_after_leaving(struct gossip_node *node, const struct gossip_in
     return batch_result(&node->batch, &(struct gossip_result){.ticket = input->ticket,
                                                               .dot = departure_own(node),
                                                               .repeated = true});
-}
-
-bool publish_may_leave(const struct gossip_node *node)
-{
-    bool may_be_forked = epoch_is_unconfirmed(node);
-
-    if (node->has_left || node->standing.end != NULL)
-        return true; /* The result says so. */
-    for (size_t i = 0; i < node->peers.current_count; i++) {
-        const struct peer *peer = node->peers.items[node->peers.current[i]];
-
-        if (holdings_takes_part(peer) && peer->stage != FILL_NEVER &&
-            (may_be_forked || holdings_differ_in_own(node, peer)))
-            return false;
-    }
-    return node->reissue.waiting_count == 0 && node->reissue.fetching == 0;
 }
 
 int publish_event(struct gossip_node *node, const struct gossip_input *input)

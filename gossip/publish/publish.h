@@ -25,10 +25,6 @@ struct publication_fields {
     bool leaves;               /* It is no application event, but the last one of this node. */
 };
 
-/* False while the node may have a fork. After it has left, it cannot mend the fork, and loses the
- * writes in it. */
-bool publish_may_leave(const struct gossip_node *node);
-
 /* Writes one event with these entries, and nothing else. */
 int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
                   const struct frame_entry *entries, size_t count,

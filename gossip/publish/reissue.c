@@ -302,7 +302,8 @@ int reissue_time(struct gossip_node *node)
     if (error >= 0)
         error = branch_fetches_go_on(node);
     /* Fetch all branches first, so that the events are written in order. */
-    if (error < 0 || reissue->fetching > 0 || reissue->awaits_pages || reissue->waiting_count == 0)
+    if (error < 0 || reissue->fetching > 0 || reissue->pages_ms > node->now_ms ||
+        reissue->waiting_count == 0)
         return error;
     if (has_learnt(node, &is_alone))
         return write_waiting(node);
@@ -330,8 +331,10 @@ uint64_t reissue_deadline(const struct gossip_node *node)
         if (fetch->stage != BRANCH_DONE && fetch->due_ms < deadline)
             deadline = fetch->due_ms;
     }
-    if (reissue->fetching > 0 || reissue->awaits_pages || reissue->waiting_count == 0)
+    if (reissue->fetching > 0 || reissue->waiting_count == 0)
         return deadline;
+    if (reissue->pages_ms > node->now_ms)
+        return least(deadline, reissue->pages_ms);
     if (has_learnt(node, &is_alone))
         return node->now_ms;
     if (!is_alone) {

@@ -87,6 +87,8 @@ struct unlisted {
 
 /* The counts and sums fit their lists, and the lists are in the order that they say. */
 struct reissue {
+    bool is_cut;     /* An own author is, or may be. */
+    uint64_t cut_ms; /* When this process last learnt that. */
     bool is_due;     /* The stored branches must be searched. */
     bool has_issued; /* The next two are complete. */
     struct issued issued;
@@ -96,8 +98,8 @@ struct reissue {
     size_t waiting_capacity;
     size_t waiting_bytes;
     bool has_forgotten_put; /* One of them is a put that this store had lost. */
-    bool awaits_pages;      /* They are of a pruned branch that is still being read. */
-    bool has_diverged;      /* Some author has: a floor waits for its copies. */
+    uint64_t pages_ms; /* Until then they wait for the rest of a pruned branch; 0: they do not. */
+    bool has_diverged; /* Some author has: a floor waits for its copies. */
     bool is_full;      /* There was no room for all events: search again when these are written. */
     bool seeks;        /* A peer may have a branch that we have not asked for. */
     uint64_t seek_ms;  /* When to ask peers again that did not answer; 0: there are none. */

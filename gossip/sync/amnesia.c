@@ -457,15 +457,22 @@ static bool has_caught_up(const struct gossip_node *node)
     return !has_keeper;
 }
 
+bool amnesia_writes_alone(const struct gossip_node *node)
+{
+    const struct author *self = node->authors.items[node->self];
+
+    return node->peers.has_saved && self->in_run.first_written > self->saved &&
+           (node->amnesia.start == START_ALONE ||
+            (node->lasting.start.was_set_back && !has_caught_up(node)));
+}
+
 static int review_alone(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
     const struct author *self = own(node);
     uint64_t seq = amnesia->alone_seq;
 
-    if (node->peers.has_saved && self->in_run.first_written > self->saved &&
-        (amnesia->start == START_ALONE ||
-         (node->lasting.start.was_set_back && !has_caught_up(node))))
+    if (amnesia_writes_alone(node))
         seq = self->in_run.first_written;
     else if (seq != 0 && !epoch_is_unconfirmed(node) && has_caught_up(node))
         seq = 0;

@@ -84,6 +84,9 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
 /* Notes a sign that the store was set back. bit is one of enum gossip_evidence. NOMEM. */
 int amnesia_found(struct gossip_node *node, unsigned bit);
 
+/* Whether the batch has the first event of this process, and no member could rule out a restore. */
+bool amnesia_writes_alone(const struct gossip_node *node);
+
 /* Another process at address has our key, and it goes on instead of this node. Notes that for this
  * start and the next. NOMEM. */
 int amnesia_yield(struct gossip_node *node, const struct gossip_address *address);

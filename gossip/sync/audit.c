@@ -85,6 +85,19 @@ bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
     return !coverage_is_limited(peer) && (corrects(node, peer) || audit_is_needed(node));
 }
 
+/* A peer that prunes asks for receipts. Its next one with our cuts says if it has passed a cut. */
+bool audit_awaits_branch(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct holdings *holdings = &peer->holdings;
+
+    if (peer->state != GOSSIP_PEER_ALIVE || node->keys == NULL || coverage_is_limited(peer) ||
+        !pruned_branch_may_be_at(node, peer))
+        return false;
+    if (holdings->cuts != cuts_sum(node))
+        return holdings->asking.has_asked;
+    return (holdings->flags & RECEIPT_TAKES_VALUES) != 0 && holdings->branch_cuts != holdings->cuts;
+}
+
 static bool has_our_floor(const struct gossip_node *node, const struct peer *peer)
 {
     const struct gossip_vclock *has = &peer->holdings.clock;
@@ -148,7 +161,7 @@ static const char *why_not_compare(const struct gossip_node *node, const struct 
 
 int audit_review(struct gossip_node *node, uint32_t number)
 {
-    const struct peer *peer = node->peers.items[number];
+    struct peer *peer = node->peers.items[number];
     const struct rate rate = {1, absence_hour_ms(node), AUDITS_MAX};
     uint8_t stamp[AUDIT_STAMP_SIZE];
     bool reads_branches;
@@ -156,11 +169,14 @@ int audit_review(struct gossip_node *node, uint32_t number)
 
     if (why_not_compare(node, peer) != NULL)
         return GOSSIP_OK;
-    reads_branches = pruned_branch_may_be_at(node, peer);
+    reads_branches =
+        (peer->holdings.flags & RECEIPT_TAKES_VALUES) != 0 && pruned_branch_may_be_at(node, peer);
     put_fixed(stamp, node->floor.marks.taken | (uint64_t)reads_branches << 63, 8);
     put_fixed(stamp + 8, peer->holdings.revision, 8);
     put_fixed(stamp + 16, peer->holdings.cuts, 8);
     result = was_compared(node, peer, stamp);
+    if (result > 0 && reads_branches)
+        peer->holdings.branch_cuts = peer->holdings.cuts;
     if (result == 0 && corrects(node, peer))
         result = key_index_prepare(node);
     if (result != 0 ||
@@ -303,6 +319,8 @@ static int finish(struct gossip_node *node, struct audit *audit)
     audit->copies_ms = 0;
     if (audit->must_repeat)
         return GOSSIP_OK;
+    if (audit->reads_branches)
+        peer->holdings.branch_cuts = get_fixed(audit->stamp + 16, 8);
     if (node->floor.exists)
         return blob_put(&audit->commit.changes.table, key_of(peer),
                         &(struct writer){.data = audit->stamp, .size = AUDIT_STAMP_SIZE}, 0);

@@ -23,6 +23,9 @@ bool audit_is_needed(const struct gossip_node *node);
 /* Whether we compare values with this peer, for our sake or for its own. */
 bool audit_concerns(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether this peer may still bring a pruned branch of ours. */
+bool audit_awaits_branch(const struct gossip_node *node, const struct peer *peer);
+
 /* Begins to compare with peer, if that is due. DAMAGED, IO, NOMEM. */
 int audit_review(struct gossip_node *node, uint32_t peer);
 

@@ -2,9 +2,14 @@
 
 #include <string.h>
 
+#include "gossip/floors/diverged.h"
 #include "gossip/floors/proving.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/originals.h"
+
+/* A later event of the branch may have replaced a put, so copies wait for the end. But a slow peer
+ * must not hold them back for long. */
+enum { PAGES_MS = 60000 };
 
 /* If our own floor has passed the cut, we cannot tell which puts of our branch were replaced. */
 static bool is_sought(const struct gossip_node *node, const struct author *author)
@@ -14,8 +19,7 @@ static bool is_sought(const struct gossip_node *node, const struct author *autho
 
 bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer)
 {
-    if (node->has_left || (peer->holdings.flags & RECEIPT_TAKES_VALUES) == 0 ||
-        holdings_is_before_0_4(peer))
+    if (node->has_left || holdings_is_before_0_4(peer))
         return false;
     for (const struct author *author = node->authors.cut; author != NULL;
          author = author->next_cut) {
@@ -58,7 +62,7 @@ static int read_floor(struct gossip_node *node, struct pruned_branch *branch,
     struct page_author shown;
 
     if (branch->seq != 0 || !page_read_author(item, &shown) || shown.last.seq == 0 ||
-        !is_behind_cut(node, author, &shown.last))
+        !proving_check_mentions(node, &shown) || !is_behind_cut(node, author, &shown.last))
         return GOSSIP_ERR_FORGED;
     branch->seq = shown.last.seq;
     memcpy(branch->hash, shown.last.hash, GOSSIP_HASH_SIZE);
@@ -72,6 +76,7 @@ static int read_event(struct gossip_node *node, struct pruned_branch *branch,
     const struct author *author = node->authors.items[lineage_author(branch->lineage)];
     struct excerpt event;
     struct place place;
+    int match = CHAIN_UNKNOWN;
 
     if (branch->seq == 0) {
         if (item->kind != PAGE_VALUE || !page_read_kept(item, &event, &place) ||
@@ -87,6 +92,11 @@ static int read_event(struct gossip_node *node, struct pruned_branch *branch,
     }
     if (!is_behind_cut(node, author, &event))
         return GOSSIP_ERR_FORGED;
+    /* The peer may have taken a value of our stored branch, which its own events have not seen. */
+    if (branch->seq == 0)
+        match = diverged_compare(node, author, event.seq, event.hash);
+    if (match < 0 || match == CHAIN_SAME)
+        return match < 0 ? match : GOSSIP_OK;
     return originals_note(node, branch->lineage, event.seq, event.hash, &event.frame);
 }
 
@@ -103,20 +113,21 @@ int pruned_branch_read(struct gossip_node *node, struct pruned_branch *branch, s
     while (error >= 0 && page_next(&page, &item) && item.kind != PAGE_NEXT)
         error = item.kind == PAGE_AUTHOR ? read_floor(node, branch, &item)
                                          : read_event(node, branch, &item, &after);
-    /* A later event of the branch may have replaced these. */
-    node->reissue.awaits_pages = node->reissue.waiting_count > 0;
+    if (node->reissue.waiting_count > 0 && node->reissue.pages_ms == 0)
+        node->reissue.pages_ms = node->now_ms + PAGES_MS;
     if (error < 0 || page.failed)
         return error < 0 ? error : GOSSIP_ERR_FORGED;
-    if (item.kind != PAGE_NEXT)
+    if (item.kind != PAGE_NEXT || node->reissue.is_full)
         return 0;
     if (branch->seq != 0) {
         place_make("", id, branch->seq, &query->after);
         return branch->seq > seq ? 1 : GOSSIP_ERR_FORGED;
     }
     if (!query_read(item.bytes, item.size, &next) || place_compare(&next.after, &after) < 0 ||
-        place_compare(&next.after, &query->after) <= 0)
+        place_compare(&next.after, &query->after) <= 0 || place_key(&next.after)[0] == '\0' ||
+        memcmp(place_author(&next.after), id, GOSSIP_ID_SIZE) != 0)
         return GOSSIP_ERR_FORGED;
-    place_make(place_key(&next.after), id, place_seq(&next.after), &query->after);
+    query->after = next.after;
     return 1;
 }
 
@@ -124,5 +135,5 @@ void pruned_branch_end(struct gossip_node *node, struct pruned_branch *branch)
 {
     lineage_release(branch->lineage);
     branch->lineage = NULL;
-    node->reissue.awaits_pages = false;
+    node->reissue.pages_ms = 0;
 }

@@ -17,7 +17,7 @@ struct pruned_branch {
     uint8_t hash[GOSSIP_HASH_SIZE]; /* Of that event. */
 };
 
-/* Whether this peer may have pruned such a branch, and can show it. */
+/* Whether we look for such a branch, and this peer could show one. */
 bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer);
 
 /* Begins with the next own author that has forked. Returns 1 and its first query, or 0 if none is
@@ -26,7 +26,8 @@ int pruned_branch_begin(struct gossip_node *node, struct pruned_branch *branch,
                         struct query *ret_query);
 
 /* Reads the answer to *query after its version, and notes the events to be written again. Returns 1
- * and the next query, or 0 at the author's end. FORGED, NOMEM. */
+ * and the next query, or 0 at the author's end or if no more events can wait. FORGED, DAMAGED, IO,
+ * NOMEM. */
 int pruned_branch_read(struct gossip_node *node, struct pruned_branch *branch, struct reader page,
                        struct query *query);
 

@@ -1,6 +1,6 @@
 /*
- * The guards of pruned branches: what a holder gives, and what the owner believes. halted.h says
- * how these tests work.
+ * The guards of pruned branches: what a holder gives, what the owner believes, and how long it
+ * waits before it leaves. halted.h says how these tests work.
  */
 #include "tests/core/halted.h"
 
@@ -8,7 +8,12 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/floors/give.h"
+#include "gossip/library/fate.h"
+#include "gossip/library/service.h"
+#include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
 #include "gossip/membership.h"
+#include "gossip/sync/leaving.h"
 #include "gossip/sync/pruned_branch.h"
 
 enum { CUT = 3 };
@@ -27,8 +32,9 @@ static void put_keys(struct gossip_node *node, struct gossip_node *other, unsign
 }
 
 /* n1 writes one value before the cut and so many behind it, and then more events. n2 has values of
- * its own, and prunes all but those events. n1 has not looked for its stored events yet. */
-static void prune_branch(unsigned values, unsigned events, unsigned others)
+ * its own, and prunes all but those events. n1 has not looked for its stored events yet,
+ * and has none unless it remembers. */
+static void prune_branch(unsigned values, unsigned events, unsigned others, bool remembers)
 {
     halt(2);
     put(n1, "before");
@@ -47,6 +53,8 @@ static void prune_branch(unsigned values, unsigned events, unsigned others)
     prove_fork(n2, n1, CUT);
     commit(n2);
     prove_fork(n1, n1, CUT);
+    if (!remembers)
+        author_of(n1, n1)->stored.have = 0;
 }
 
 static struct reader after_version(const struct writer *page)
@@ -68,7 +76,7 @@ GUARD(owner_gets_all_that_is_left_in_pages_of_bounded_work)
         struct query query;
         unsigned pages = 0;
 
-        prune_branch(cases[i][0], cases[i][1], cases[i][2]);
+        prune_branch(cases[i][0], cases[i][1], cases[i][2], false);
         assert_int_equal(pruned_branch_begin(n1, &branch, &query), 1);
         for (int result = 1; result > 0; pages++) {
             struct writer page = {0};
@@ -81,17 +89,16 @@ GUARD(owner_gets_all_that_is_left_in_pages_of_bounded_work)
         }
         assert_true(pages >= cases[i][3]);
         assert_int_equal(n1->reissue.waiting_count, cases[i][0] + cases[i][1]);
-        commit(n1);
-        assert_int_equal(n1->stats.reissued, 0);
+        assert_int_equal(n1->reissue.pages_ms, n1->now_ms + STORY_MINUTE_MS);
         pruned_branch_end(n1, &branch);
-        assert_false(n1->reissue.awaits_pages);
+        assert_int_equal(n1->reissue.pages_ms, 0);
         assert_int_equal(pruned_branch_begin(n1, &branch, &query), 0);
     }
 }
 
 GUARD(only_a_branch_that_a_pull_cannot_bring_is_sought)
 {
-    enum { SOUND, HAS_LEFT, TAKES_NO_VALUES, IS_OLD, OWN_FLOOR_IS_PAST, OF_ANOTHER, CASES };
+    enum { SOUND, HAS_LEFT, IS_OLD, OWN_FLOOR_IS_PAST, OF_ANOTHER, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct peer *peer;
@@ -101,7 +108,6 @@ GUARD(only_a_branch_that_a_pull_cannot_bring_is_sought)
             prune_all_but(n1, 0);
         prove_fork(n1, why == OF_ANOTHER ? n2 : n1, 1);
         peer = peer_of(n1, n2);
-        peer->holdings.flags |= why == TAKES_NO_VALUES ? 0 : RECEIPT_TAKES_VALUES;
         peer->holdings.version = GOSSIP_VERSION_NUMBER(0, why == IS_OLD ? 3 : 4, 0);
         n1->has_left = why == HAS_LEFT;
         assert_int_equal(pruned_branch_may_be_at(n1, peer), why == SOUND);
@@ -127,7 +133,19 @@ GUARD(only_the_owner_may_ask)
 }
 
 /* The items of the two honest pages: two values, the floor, the next query, and two events. */
-enum { VALUE_1, VALUE_2, FLOOR, NEXT, EVENT_1, EVENT_2, BEFORE_CUT, FIRST_QUERY, END };
+enum {
+    VALUE_1,
+    VALUE_2,
+    FLOOR,
+    NEXT,
+    EVENT_1,
+    EVENT_2,
+    BEFORE_CUT,
+    FIRST_QUERY,
+    OTHER_QUERY,
+    WRONG_CONTEXT,
+    END
+};
 
 static void collect(const struct query *query, struct writer *page, struct page_item *ret_items)
 {
@@ -155,16 +173,19 @@ GUARD(page_that_lies_is_refused)
         {{FLOOR, EVENT_2, END}, END, 0, GOSSIP_ERR_FORGED},
         {{FLOOR, EVENT_1, END}, EVENT_1, 0, GOSSIP_ERR_FORGED},
         {{FIRST_QUERY, END}, END, 0, GOSSIP_ERR_FORGED},
+        {{VALUE_1, OTHER_QUERY, END}, END, 1, GOSSIP_ERR_FORGED},
+        {{WRONG_CONTEXT, END}, END, 0, GOSSIP_ERR_FORGED},
     };
 
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(*cases)); i++) {
-        struct writer pages[5] = {{0}};
+        struct writer pages[7] = {{0}};
+        struct page_author floor;
         struct pruned_branch branch = {0};
         struct page_item items[END + 4];
         struct query query;
         struct query other = {.kind = QUERY_KEPT};
 
-        prune_branch(2, 2, 0);
+        prune_branch(2, 2, 0, false);
         assert_int_equal(pruned_branch_begin(n1, &branch, &query), 1);
         collect(&other, &pages[0], &items[BEFORE_CUT]);
         collect(&query, &pages[1], &items[VALUE_1]);
@@ -173,6 +194,15 @@ GUARD(page_that_lies_is_refused)
         writer_reserve(&pages[3], 1 + PLACE_MAX);
         query_write(&query, &pages[3]);
         items[FIRST_QUERY] = (struct page_item){PAGE_NEXT, pages[3].data, pages[3].size};
+        place_make("k1", author_of(n2, n2)->stored.id, 0, &other.after);
+        writer_reserve(&pages[5], 1 + PLACE_MAX);
+        query_write(&other, &pages[5]);
+        items[OTHER_QUERY] = (struct page_item){PAGE_NEXT, pages[5].data, pages[5].size};
+        assert_true(page_read_author(&items[FLOOR], &floor));
+        floor.mention_count--;
+        page_add_author(&pages[6], &floor);
+        assert_true(page_next(&(struct reader){pages[6].data, pages[6].size, 0, false},
+                              &items[WRONG_CONTEXT]));
         for (const int *at = cases[i].items; *at != END; at++) {
             page_add(&pages[4], items[*at].kind, items[*at].bytes, items[*at].size);
             pages[4].data[pages[4].size - 1] ^= *at == cases[i].changed;
@@ -188,6 +218,153 @@ GUARD(page_that_lies_is_refused)
     }
 }
 
+/* Each byte of both pages is changed in turn. */
+GUARD(damaged_page_brings_only_true_events)
+{
+    struct pruned_branch branch = {0};
+    struct writer pages[2] = {{0}};
+    struct query query;
+    size_t refused = 0;
+
+    prune_branch(2, 2, 0, false);
+    assert_int_equal(pruned_branch_begin(n1, &branch, &query), 1);
+    for (int i = 0; i < 2; i++) {
+        OK(give_page(n2, &query, &pages[i]));
+        assert_int_equal(pruned_branch_read(n1, &branch, after_version(&pages[i]), &query), i == 0);
+    }
+    for (size_t at = 0; at < pages[0].size + pages[1].size; at++) {
+        uint8_t *byte =
+            at < pages[0].size ? &pages[0].data[at] : &pages[1].data[at - pages[0].size];
+        struct reader items[2] = {after_version(&pages[0]), after_version(&pages[1])};
+        int result;
+
+        pruned_branch_end(n1, &branch);
+        branch = (struct pruned_branch){0};
+        *byte ^= (uint8_t)(1U << at % 8);
+        result = pruned_branch_begin(n1, &branch, &query);
+        for (size_t i = 0; i < 2 && result > 0; i++)
+            result = pruned_branch_read(n1, &branch, items[i], &query);
+        *byte ^= (uint8_t)(1U << at % 8);
+        assert_true(result == 0 || result == GOSSIP_ERR_FORGED);
+        assert_int_equal(n1->reissue.waiting_count, 4);
+        refused += result < 0;
+    }
+    assert_true(refused > pages[0].size);
+    pruned_branch_end(n1, &branch);
+    free(pages[0].data);
+    free(pages[1].data);
+}
+
+/* The peer may hold it beside another branch. */
+GUARD(value_of_the_stored_branch_is_no_part_of_a_pruned_one)
+{
+    struct pruned_branch branch = {0};
+    struct writer page = {0};
+    struct query query;
+
+    prune_branch(2, 0, 0, true);
+    assert_int_equal(pruned_branch_begin(n1, &branch, &query), 1);
+    OK(give_page(n2, &query, &page));
+    OK(pruned_branch_read(n1, &branch, after_version(&page), &query));
+    assert_int_equal(n1->reissue.waiting_count, 0);
+    pruned_branch_end(n1, &branch);
+    free(page.data);
+}
+
+GUARD(slow_holder_delays_copies_by_a_minute)
+{
+    prune_branch(2, 0, 0, true);
+    n1->reissue.pages_ms = n1->now_ms + STORY_MINUTE_MS;
+    commit(n1);
+    for (unsigned second = 0; second < 120 && n1->stats.reissued == 0; second++) {
+        exchange(n1, n2);
+        carry(n1, n2, ANY_KIND);
+        carry(n2, n1, ANY_KIND);
+        pass(n1, STORY_SECOND_MS);
+        commit(n1);
+    }
+    assert_int_equal(n1->stats.reissued, 2);
+    assert_true(n1->now_ms >= n1->reissue.pages_ms);
+}
+
+/* A node that has left writes no copies, and takes no floor. */
+GUARD(node_mends_its_fork_before_it_leaves)
+{
+    enum {
+        DIFFERS,
+        IS_DUE,
+        COPY_WAITS,
+        FETCHING,
+        WILL_FETCH_AGAIN,
+        FLAGS_MAY_COME,
+        PRUNED_BRANCH,
+        WRITES_ALONE,
+        UNCONFIRMED,
+        OTHER_AUTHOR,
+        CONFIRMED,
+        OBSERVER,
+        HAS_LEFT,
+        BRANCH_WAS_READ,
+        WAITED_ENOUGH,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        bool has_pruned = why == PRUNED_BRANCH || why >= BRANCH_WAS_READ;
+        struct author *author;
+        struct peer *peer;
+
+        halt(2);
+        put(n1, NULL);
+        author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1);
+        peer = peer_of(n1, n2);
+        if (why == DIFFERS || why == OTHER_AUTHOR)
+            holdings_note_difference(
+                n1, peer, (struct gossip_dot){author->stored.number, author->stored.have + 1});
+        if (why == UNCONFIRMED || (why >= CONFIRMED && why <= HAS_LEFT))
+            n1->amnesia.alone_seq = author->stored.have;
+        if (why == CONFIRMED)
+            author_note_confirmed(author, author->stored.have);
+        if (why == WRITES_ALONE) {
+            n1->amnesia.start = START_ALONE;
+            author->in_run.first_written = author->saved + 1;
+        }
+        if (has_pruned || why == WILL_FETCH_AGAIN || why == FLAGS_MAY_COME)
+            prove_fork(n1, n1, 2);
+        peer->stage = why == OBSERVER ? FILL_NEVER : peer->stage;
+        peer->holdings.asking.has_asked = why == FLAGS_MAY_COME;
+        peer->holdings.flags |= has_pruned ? RECEIPT_TAKES_VALUES : 0;
+        peer->holdings.cuts = why == FLAGS_MAY_COME ? 0 : cuts_sum(n1);
+        peer->holdings.branch_cuts = why == BRANCH_WAS_READ ? cuts_sum(n1) : 0;
+        n1->has_left = why == HAS_LEFT;
+        n1->reissue.is_due = why == IS_DUE;
+        n1->reissue.seeks = false;
+        n1->reissue.seek_ms = why == WILL_FETCH_AGAIN || why == WAITED_ENOUGH;
+        n1->reissue.waiting_count = why == COPY_WAITS || why == OBSERVER;
+        n1->reissue.fetching = why == FETCHING;
+        pass(n1, 5 * STORY_MINUTE_MS - (why != WAITED_ENOUGH));
+        assert_int_equal(leaving_may_begin(n1), why > UNCONFIRMED);
+        n1->reissue.waiting_count = n1->reissue.fetching = 0;
+    }
+}
+
+GUARD(withdrawn_publication_does_not_take_a_leaving_along)
+{
+    const struct gossip_publication post = {.size = sizeof(post)};
+    struct gossip *gossip;
+    struct fate *fate;
+    uint64_t ticket;
+
+    halt(2);
+    gossip = world_gossip(halted_world, 0);
+    OK(fate_publish(gossip, &post, &ticket, &fate));
+    assert_int_equal(fate_decide(fate, GOSSIP_ERR_STOPPED).error, GOSSIP_ERR_STOPPED);
+    fate_release(fate);
+    OK(gossip_leave(gossip, &ticket));
+    assert_false(publication_begin(gossip));
+    assert_int_equal(gossip->next->result.ticket, ticket);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +372,11 @@ int main(void)
         GUARD_TEST(only_a_branch_that_a_pull_cannot_bring_is_sought),
         GUARD_TEST(only_the_owner_may_ask),
         GUARD_TEST(page_that_lies_is_refused),
+        GUARD_TEST(damaged_page_brings_only_true_events),
+        GUARD_TEST(value_of_the_stored_branch_is_no_part_of_a_pruned_one),
+        GUARD_TEST(slow_holder_delays_copies_by_a_minute),
+        GUARD_TEST(node_mends_its_fork_before_it_leaves),
+        GUARD_TEST(withdrawn_publication_does_not_take_a_leaving_along),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1118,45 +1118,6 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
     }
 }
 
-/* A node that has left writes no copies, and takes no floor. */
-GUARD(node_mends_its_fork_before_it_leaves)
-{
-    enum {
-        DIFFERS,
-        COPY_WAITS,
-        FETCHING,
-        UNCONFIRMED,
-        OTHER_AUTHOR,
-        CONFIRMED,
-        OBSERVER,
-        HAS_LEFT,
-        CASES
-    };
-
-    for (int why = 0; is_case(why, CASES); why++) {
-        struct author *author;
-
-        halt(2);
-        put(n1, NULL);
-        author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1);
-        if (why == DIFFERS || why == OTHER_AUTHOR)
-            holdings_note_difference(
-                n1, peer_of(n1, n2),
-                (struct gossip_dot){author->stored.number, author->stored.have + 1});
-        if (why == UNCONFIRMED || why >= CONFIRMED)
-            n1->amnesia.alone_seq = author->stored.have;
-        if (why == CONFIRMED)
-            author_note_confirmed(author, author->stored.have);
-        if (why == OBSERVER)
-            peer_of(n1, n2)->stage = FILL_NEVER;
-        n1->has_left = why == HAS_LEFT;
-        n1->reissue.waiting_count = why == COPY_WAITS;
-        n1->reissue.fetching = why == FETCHING;
-        assert_int_equal(publish_may_leave(n1), why > UNCONFIRMED);
-        n1->reissue.waiting_count = n1->reissue.fetching = 0;
-    }
-}
-
 GUARD(held_events_go_when_their_source_is_absent)
 {
     halt(3);
@@ -1222,7 +1183,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GUARD_TEST(copy_takes_the_id_only_of_a_former_key),
         GUARD_TEST(set_back_node_keeps_its_key_until_it_has_caught_up),
-        GUARD_TEST(node_mends_its_fork_before_it_leaves),
         GUARD_TEST(held_events_go_when_their_source_is_absent),
         GUARD_TEST(all_members_must_vouch),
         GUARD_TEST(round_begins_when_all_can_answer),

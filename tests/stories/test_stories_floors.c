@@ -334,10 +334,39 @@ static void holder_has_pruned_the_branch(struct story *story)
     end_with(story, has_more ? "stored" : "kept old");
 }
 
-/* n2 has the whole branch, and comes back when "two" has its copy. "one" must not return. */
+/* n3 is asked to leave before it knows of its fork. */
+static void owner_reads_the_pruned_branch_before_it_leaves(struct story *story)
+{
+    struct world *world = begin_pruned_branch(story);
+
+    world_isolate(world, 1);
+    world_run(world, ABSENT);
+    story_puts(world, 2, "kept");
+    prunes_all(world, 3);
+    story_set_back(world, 2);
+    story_tells(world, 2, "second");
+    assert_true(world_leave(world, 2));
+    world_start(world, 0);
+    world_rejoin(world, 1);
+    world_heal(world);
+    settle(world);
+    settle(world);
+    assert_int_equal(state_of(world, 0, 2), GOSSIP_MEMBER_LEFT);
+    world_retire(world, 2);
+    end_with(story, "kept old");
+}
+
+static bool copy_waits_at_n3(struct world *world)
+{
+    return world_gossip(world, 2)->node->reissue.waiting_count > 0;
+}
+
+/* n2 has the whole branch, and comes back when "two" has its copy; with even seeds, while "two"
+ * waits for that. "one" must not return. */
 static void whole_branch_comes_after_the_pruned_one(struct story *story)
 {
     struct world *world = begin_pruned_branch(story);
+    bool is_early = story->seed % 2 == 0;
 
     story_puts(world, 2, "one");
     story_puts(world, 2, "two");
@@ -345,13 +374,14 @@ static void whole_branch_comes_after_the_pruned_one(struct story *story)
     world_stop(world, 1);
     fork_pruned_branch(world);
     world_heal(world);
-    settle(world);
-    settle(world);
-    assert_int_equal(story_stats(world, 2).reissued, 3);
+    assert_true(world_run_until(world, copy_waits_at_n3, ABSENT));
+    if (!is_early)
+        settle(world);
+    assert_int_equal(story_stats(world, 2).reissued, is_early ? 2 : 3);
     world_start(world, 1);
     settle(world);
     assert_int_equal(story_stats(world, 2).reissued, 4);
-    end_with(story, "two old");
+    end_with(story, is_early ? "two" : "two old");
 }
 
 /* n2 and n3 prune before they meet n1, which has pruned too. They are still new. */
@@ -671,6 +701,12 @@ static void test_whole_branch_comes_after_the_pruned_one(void **state)
     story_tell_over(whole_branch_comes_after_the_pruned_one, WORLD_SQLITE, 2);
 }
 
+static void test_owner_reads_the_pruned_branch_before_it_leaves(void **state)
+{
+    (void)state;
+    story_tell_over(owner_reads_the_pruned_branch_before_it_leaves, WORLD_SQLITE, 3);
+}
+
 static void test_ttl_spares_the_other_branch(void **state)
 {
     (void)state;
@@ -814,6 +850,7 @@ int main(void)
         STORY_TEST(once_request_holds_pruning),
         STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),
+        STORY_TEST(owner_reads_the_pruned_branch_before_it_leaves),
         STORY_TEST(whole_branch_comes_after_the_pruned_one),
         STORY_TEST(holder_has_pruned_the_branch),
         STORY_TEST(ttl_spares_the_other_branch),

@@ -1,0 +1,33 @@
+#include "gossip/sync/leaving.h"
+
+#include "gossip/members/holdings.h"
+#include "gossip/publish/epoch.h"
+#include "gossip/sync/audit.h"
+
+/* A branch may never come, so the node waits for one only so long after the cut, or its start. */
+enum { PATIENCE_MS = 5 * 60000 };
+
+bool leaving_may_begin(const struct gossip_node *node)
+{
+    const struct reissue *reissue = &node->reissue;
+    bool may_be_forked = epoch_is_unconfirmed(node) || amnesia_writes_alone(node);
+    bool is_patient = reissue->is_cut && node->now_ms - reissue->cut_ms < PATIENCE_MS;
+    bool has_members = false;
+
+    if (node->has_left || node->standing.end != NULL)
+        return true; /* The result says so. */
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (!holdings_takes_part(peer) || peer->stage == FILL_NEVER)
+            continue;
+        if (may_be_forked || holdings_differ_in_own(node, peer) ||
+            (is_patient && audit_awaits_branch(node, peer)))
+            return false;
+        has_members = true;
+    }
+    if (!has_members)
+        return true; /* Nobody would get the copies. */
+    return !reissue->is_due && reissue->waiting_count == 0 && reissue->fetching == 0 &&
+           !(is_patient && (reissue->seeks || reissue->seek_ms != 0));
+}
