@@ -126,12 +126,12 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
 struct tally {
     size_t members;
     size_t in_step;
-    size_t near;    /* They are heard, */
-    size_t far;     /* or a neighbour hears of them. */
-    size_t awaited; /* They are heard, and have yet to say what they have. */
-    size_t ahead;   /* They have shown events that are missing here, */
-    size_t stuck;   /* or events that do not come. */
-    size_t forked;  /* Stuck ones on another side of a fork, and the members behind them. */
+    size_t near;               /* They are heard, */
+    size_t far;                /* or a neighbour hears of them. */
+    size_t awaited;            /* They are heard, and have yet to say what they have. */
+    size_t ahead;              /* They have shown events that are missing here, */
+    size_t stuck;              /* or events that do not come. */
+    bool is_forked;            /* A stuck one is on another side of a fork. */
     struct gossip_dot differs; /* Where one of them differs; seq 0: it is not known. */
     size_t reached;
     bool has_source;  /* One of those that are reached has had all values. */
@@ -209,21 +209,22 @@ static size_t count_side(const struct gossip_node *node, const struct peer *neig
     return count;
 }
 
-/* Whether this node and the sides that it has reached are no more than those beyond a fork. */
-static bool is_outnumbered(struct gossip_node *node, const struct tally *tally)
+/* Whether this node's side of a fork has over half of all members. No node sees all of the other
+ * side, so it counts only its own. */
+static bool has_majority(struct gossip_node *node, const struct tally *tally)
 {
     struct gossip_dot dot = tally->differs;
-    size_t ours = 0;
+    size_t ours = 1;
 
     dot.seq = least(dot.seq, gossip_vclock_get(&node->have, dot.author));
-    for (size_t i = 0; i < node->peers.current_count && ours < tally->forked; i++) {
+    for (size_t i = 0; i < node->peers.current_count && 2 * ours <= tally->members + 1; i++) {
         struct peer *peer = node->peers.items[node->peers.current[i]];
 
         if (peer->state == GOSSIP_PEER_ALIVE && peer->stage != FILL_NEVER &&
             (peer->in_step || goals_has_start(node, peer)))
             ours += count_side(node, peer, dot);
     }
-    return ours < tally->forked;
+    return 2 * ours > tally->members + 1;
 }
 
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
@@ -261,8 +262,8 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
                !has_shown_floor(node, peer) && !awaits_mending(node, peer) &&
                (holdings_differ(node, peer) || !may_be_unlucky(node, peer))) {
         tally->stuck++;
-        if (holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED)
-            tally->forked += count_side(node, peer, (struct gossip_dot){0});
+        tally->is_forked |=
+            holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED;
         if (holdings_differ(node, peer))
             tally->differs = peer->holdings.differs;
     } else {
@@ -356,9 +357,9 @@ static void judge(struct gossip_node *node, const struct tally *tally)
     else if (own->drained_ms == 0)
         own->drained_ms = node->now_ms;
     /* One member that promises events and brings none must not stop all others. Of the sides of a
-     * fork, the smaller one waits. */
+     * fork, only a majority goes on. */
     if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0) ||
-        is_outnumbered(node, tally)) {
+        (tally->is_forked && !has_majority(node, tally))) {
         own->supply = SUPPLY_LACKING;
         return;
     }

@@ -2018,7 +2018,7 @@ GUARD(fork_is_no_empty_promise)
 /* n2 and a member behind it are beyond a fork, n3 is in step, and one more member shows nothing. */
 GUARD(only_reached_members_outvote_a_fork)
 {
-    enum { CONFIRMED_TO_N3, ONLY_HEARD_BY_N3, SHOWS_NOTHING, CASES };
+    enum { CONFIRMED_TO_N3, ONLY_HEARD_BY_N3, SHOWS_NOTHING, ONE_MORE_IS_UNSEEN, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct peer *peer;
@@ -2039,6 +2039,8 @@ GUARD(only_reached_members_outvote_a_fork)
             add_member(n1, i, 0);
             n1->peers.items[i]->reported.fresh_ms = UINT64_MAX;
         }
+        if (why == ONE_MORE_IS_UNSEEN)
+            add_member(n1, 4, 0);
         n1->peers.items[2]->reported.informant = peer->number;
         n1->peers.items[3]->reported.informant = why == SHOWS_NOTHING ? 2 : peer_of(n1, n3)->number;
         if (why != ONLY_HEARD_BY_N3)
