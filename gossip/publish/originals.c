@@ -52,8 +52,7 @@ static int copy_original(struct original *original, struct lineage *lineage,
     return GOSSIP_OK;
 }
 
-/* A value that came from below a floor waits, and now its whole branch says what it had replaced.
- */
+/* Gives a waiting value from below a floor the context that its whole branch shows. */
 static int complete(struct reissue *reissue, struct original *original, struct lineage *lineage,
                     const struct frame *frame)
 {

@@ -192,6 +192,7 @@ static int write_again(struct gossip_node *node, const struct original *original
     if (result < 0)
         return result;
     node->stats.reissued++;
+    node->reissue.written_ms = node->now_ms;
     notice.dot = (struct gossip_dot){node->self, node->authors.items[node->self]->stored.have};
     return batch_notice_text(&node->batch, &notice, key);
 }

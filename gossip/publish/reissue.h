@@ -87,10 +87,11 @@ struct unlisted {
 
 /* The counts and sums fit their lists, and the lists are in the order that they say. */
 struct reissue {
-    bool is_cut;     /* An own author is, or may be. */
-    uint64_t cut_ms; /* When this process last learnt that. */
-    bool is_due;     /* The stored branches must be searched. */
-    bool has_issued; /* The next two are complete. */
+    bool is_cut;         /* An own author has a cut, or has diverged. */
+    uint64_t cut_ms;     /* When this process last learnt that. */
+    uint64_t written_ms; /* When it last wrote a copy. */
+    bool is_due;         /* The stored branches must be searched. */
+    bool has_issued;     /* The next two are complete. */
     struct issued issued;
     struct unlisted unlisted;
     struct original *waiting; /* Ascending by (hlc, hash). */

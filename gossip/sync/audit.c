@@ -85,7 +85,7 @@ bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
     return !coverage_is_limited(peer) && (corrects(node, peer) || audit_is_needed(node));
 }
 
-/* A peer that prunes asks for receipts. Its next one with our cuts says if it has passed a cut. */
+/* A receipt with our cuts says whether the floor of its sender has passed one of them. */
 bool audit_awaits_branch(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
@@ -93,9 +93,8 @@ bool audit_awaits_branch(const struct gossip_node *node, const struct peer *peer
     if (peer->state != GOSSIP_PEER_ALIVE || node->keys == NULL || coverage_is_limited(peer) ||
         !pruned_branch_may_be_at(node, peer))
         return false;
-    if (holdings->cuts != cuts_sum(node))
-        return holdings->asking.has_asked;
-    return (holdings->flags & RECEIPT_TAKES_VALUES) != 0 && holdings->branch_cuts != holdings->cuts;
+    return holdings->cuts != cuts_sum(node) || ((holdings->flags & RECEIPT_TAKES_VALUES) != 0 &&
+                                                holdings->branch_cuts != holdings->cuts);
 }
 
 static bool has_our_floor(const struct gossip_node *node, const struct peer *peer)

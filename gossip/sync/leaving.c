@@ -1,17 +1,21 @@
 #include "gossip/sync/leaving.h"
 
+#include "gossip/base/least.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/sync/audit.h"
 
-/* A branch may never come, so the node waits for one only so long after the cut, or its start. */
+/* A branch may never come, so the node waits for one only while the mending makes progress. */
 enum { PATIENCE_MS = 5 * 60000 };
 
 bool leaving_may_begin(const struct gossip_node *node)
 {
     const struct reissue *reissue = &node->reissue;
     bool may_be_forked = epoch_is_unconfirmed(node) || amnesia_writes_alone(node);
-    bool is_patient = reissue->is_cut && node->now_ms - reissue->cut_ms < PATIENCE_MS;
+    /* Without room it looks for no branch, and deletes would wait behind the leaving. */
+    bool searches = reissue->is_cut && !node->space.is_read_only;
+    bool is_patient =
+        searches && node->now_ms - most(reissue->cut_ms, reissue->written_ms) < PATIENCE_MS;
     bool has_members = false;
 
     if (node->has_left || node->standing.end != NULL)
@@ -28,6 +32,6 @@ bool leaving_may_begin(const struct gossip_node *node)
     }
     if (!has_members)
         return true; /* Nobody would get the copies. */
-    return !reissue->is_due && reissue->waiting_count == 0 && reissue->fetching == 0 &&
-           !(is_patient && (reissue->seeks || reissue->seek_ms != 0));
+    return !(searches && reissue->is_due) && reissue->waiting_count == 0 &&
+           reissue->fetching == 0 && !(is_patient && (reissue->seeks || reissue->seek_ms != 0));
 }

@@ -6,7 +6,8 @@
 
 #include "gossip/state/state.h"
 
-/* False while the node has a fork to mend, or has written alone and may have one. */
+/* False while the node mends a fork, or has written alone and may have one. It does not wait for a
+ * branch of a silent member, nor over five minutes for one that does not come. */
 bool leaving_may_begin(const struct gossip_node *node);
 
 #endif

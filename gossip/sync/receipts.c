@@ -10,6 +10,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
+#include "gossip/sync/pruned_branch.h"
 #include "gossip/sync/gap.h"
 #include "gossip/sync/reports.h"
 #include "gossip/sync/serve.h"
@@ -99,15 +100,15 @@ static bool is_in_doubt(const struct gossip_node *node, const struct holdings *h
 }
 
 /* A peer that takes values always asks for receipts, and a cut can make it such a peer. A floor can
- * explain why a fork finds no proof. */
+ * explain why a fork finds no proof, or hide a branch from its owner. */
 static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
 
     if (gap_suspects_fork(node, peer) && is_in_doubt(node, holdings))
         return true;
-    return holdings->asking.has_asked && node->keys != NULL &&
-           (!holdings->has_receipt || holdings->cuts != cuts_sum(node));
+    return node->keys != NULL && (!holdings->has_receipt || holdings->cuts != cuts_sum(node)) &&
+           (holdings->asking.has_asked || pruned_branch_may_be_at(node, peer));
 }
 
 static bool needs_version(const struct gossip_node *node, const struct holdings *holdings,

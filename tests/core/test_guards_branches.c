@@ -15,6 +15,7 @@
 #include "gossip/membership.h"
 #include "gossip/sync/leaving.h"
 #include "gossip/sync/pruned_branch.h"
+#include "gossip/sync/receipts.h"
 
 enum { CUT = 3 };
 
@@ -298,6 +299,7 @@ GUARD(node_mends_its_fork_before_it_leaves)
         WILL_FETCH_AGAIN,
         FLAGS_MAY_COME,
         PRUNED_BRANCH,
+        HAS_JUST_COPIED,
         WRITES_ALONE,
         UNCONFIRMED,
         OTHER_AUTHOR,
@@ -306,11 +308,12 @@ GUARD(node_mends_its_fork_before_it_leaves)
         HAS_LEFT,
         BRANCH_WAS_READ,
         WAITED_ENOUGH,
+        DISK_IS_FULL,
         CASES
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        bool has_pruned = why == PRUNED_BRANCH || why >= BRANCH_WAS_READ;
+        bool has_pruned = why == PRUNED_BRANCH || why == HAS_JUST_COPIED || why >= BRANCH_WAS_READ;
         struct author *author;
         struct peer *peer;
 
@@ -329,22 +332,36 @@ GUARD(node_mends_its_fork_before_it_leaves)
             n1->amnesia.start = START_ALONE;
             author->in_run.first_written = author->saved + 1;
         }
-        if (has_pruned || why == WILL_FETCH_AGAIN || why == FLAGS_MAY_COME)
+        if (has_pruned || why == IS_DUE || why == WILL_FETCH_AGAIN || why == FLAGS_MAY_COME)
             prove_fork(n1, n1, 2);
         peer->stage = why == OBSERVER ? FILL_NEVER : peer->stage;
-        peer->holdings.asking.has_asked = why == FLAGS_MAY_COME;
         peer->holdings.flags |= has_pruned ? RECEIPT_TAKES_VALUES : 0;
         peer->holdings.cuts = why == FLAGS_MAY_COME ? 0 : cuts_sum(n1);
         peer->holdings.branch_cuts = why == BRANCH_WAS_READ ? cuts_sum(n1) : 0;
         n1->has_left = why == HAS_LEFT;
-        n1->reissue.is_due = why == IS_DUE;
+        n1->reissue.is_due = why == IS_DUE || why == DISK_IS_FULL;
+        n1->space.is_read_only = why == DISK_IS_FULL;
+        n1->reissue.written_ms = why == HAS_JUST_COPIED ? n1->now_ms + 1 : 0;
         n1->reissue.seeks = false;
         n1->reissue.seek_ms = why == WILL_FETCH_AGAIN || why == WAITED_ENOUGH;
         n1->reissue.waiting_count = why == COPY_WAITS || why == OBSERVER;
         n1->reissue.fetching = why == FETCHING;
-        pass(n1, 5 * STORY_MINUTE_MS - (why != WAITED_ENOUGH));
+        pass(n1, 5 * STORY_MINUTE_MS - (why != WAITED_ENOUGH && why != HAS_JUST_COPIED));
         assert_int_equal(leaving_may_begin(n1), why > UNCONFIRMED);
         n1->reissue.waiting_count = n1->reissue.fetching = 0;
+    }
+}
+
+GUARD(owner_of_a_fork_asks_who_has_pruned_it)
+{
+    for (int is_own = 0; is_case(is_own, 2); is_own++) {
+        halt(3);
+        prove_fork(n1, is_own ? n1 : n3, 2);
+        peer_of(n1, n2)->holdings.asking.has_asked = false;
+        n1->lasting.start.wants_receipts = false;
+        pass(n1, STORY_SECOND_MS);
+        OK(receipts_review(n1, peer_of(n1, n2)->number, false));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_RECEIPT_ASK), is_own);
     }
 }
 
@@ -376,6 +393,7 @@ int main(void)
         GUARD_TEST(value_of_the_stored_branch_is_no_part_of_a_pruned_one),
         GUARD_TEST(slow_holder_delays_copies_by_a_minute),
         GUARD_TEST(node_mends_its_fork_before_it_leaves),
+        GUARD_TEST(owner_of_a_fork_asks_who_has_pruned_it),
         GUARD_TEST(withdrawn_publication_does_not_take_a_leaving_along),
     };
 
