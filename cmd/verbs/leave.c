@@ -91,7 +91,7 @@ const struct command command_leave = {
             "more. You cannot undo this. The machine can come back as a new node.\n",
     .notes =
         "After the timeout it exits with 4, and the node runs on. Repeat the command: it writes\n"
-        "no second event. A node with a fork mends it first.\n",
+        "no second event. The node first tries to mend its fork.\n",
     .json = "{\"dot\":\"n2:6\",\"received_by\":1,\"indirect\":0}",
     .options = options,
     .examples = "  gossip leave --dir n2\n",
