@@ -720,6 +720,9 @@ static void every_key_is_renewed(struct story *story)
     /* Whatever was drawn, no key of the beginning is left. */
     for (unsigned i = 0; i < world_nodes(world); i++) {
         tells(world, i);
+        /* A node that has started alone keeps its key until a member has confirmed that write. */
+        if (world_gossip(world, i)->node->amnesia.alone_seq != 0)
+            world_run(world, STORY_SECOND_MS);
         assert_int_equal(try_node_renewal(world, i, file_for(world, i)), GOSSIP_OK);
     }
     settle(world);
