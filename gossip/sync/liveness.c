@@ -5,6 +5,7 @@
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/greet.h"
+#include "gossip/sync/reports.h"
 
 enum {
     /* At 5 % loss each way one exchange in ten stays unanswered by chance; three in a row, one in a
@@ -168,6 +169,7 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     peer_note_lost(peer, GOSSIP_PEER_SILENT);
     peer->silent_ms = node->now_ms;
     node_hearing_changed(node);
+    reports_note_loss(node);
     look_around(node, peer);
     targets_stir(&node->peers);
     flow_reset(node, peer);

@@ -299,6 +299,18 @@ void reports_ask_first(struct gossip_node *node, uint32_t neighbour)
     node->reports.next = neighbour;
 }
 
+void reports_note_loss(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *member = node->peers.items[node->peers.current[i]];
+
+        if (is_unheard(node, member, SCOPE_ALL) && !is_in_rounds(node, member)) {
+            reports_soon_of_all(node);
+            return;
+        }
+    }
+}
+
 /* Whether a neighbour hears only us, and so can report on nobody. Versions that cannot search for
  * records do not tell when they gain a newcomer. */
 static bool is_leaf(const struct gossip_node *node, const struct peer *neighbour)

@@ -1253,6 +1253,28 @@ GUARD(member_is_asked_about_a_little_past_its_limit)
     }
 }
 
+/* The news that n3 is back would have come from n2. */
+GUARD(node_that_loses_a_neighbour_asks_about_the_absent)
+{
+    for (int is_absent = 0; is_case(is_absent, 2); is_absent++) {
+        struct peer *member;
+
+        halt(3);
+        member = lose_n3();
+        member->absence.since_ms = n1->now_ms;
+        member->absence.before_ms = is_absent ? 2 * n1->options.absent_ms : 0;
+        n1->reports.absent_ms = UINT64_MAX;
+        for (unsigned i = 0; i < 120 && peer_of(n1, n2)->state == GOSSIP_PEER_ALIVE; i++) {
+            assert_int_equal(n1->reports.absent_ms, UINT64_MAX);
+            pass(n1, STORY_SECOND_MS);
+            commit(n1);
+            lose_mail();
+        }
+        assert_int_equal(peer_of(n1, n2)->state, GOSSIP_PEER_SILENT);
+        assert_int_equal(n1->reports.absent_ms != UINT64_MAX, is_absent);
+    }
+}
+
 GUARD(own_full_disk_blames_no_peer)
 {
     for (int is_full = 0; is_case(is_full, 2); is_full++) {
@@ -2193,6 +2215,7 @@ int main(void)
         GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),
         GUARD_TEST(empty_pull_at_a_gap_hurries_no_exchange),
         GUARD_TEST(member_is_asked_about_a_little_past_its_limit),
+        GUARD_TEST(node_that_loses_a_neighbour_asks_about_the_absent),
         GUARD_TEST(own_full_disk_blames_no_peer),
         GUARD_TEST(lost_secret_is_asked_for_less_and_less),
         GUARD_TEST(word_that_is_passed_on_stays_as_old_as_it_is),
