@@ -160,7 +160,7 @@ GUARD(page_that_lies_is_refused)
     static const struct {
         int items[6];
         int changed; /* This item has a wrong last byte. */
-        size_t believed;
+        unsigned believed;
         int result;
     } cases[] = {
         {{VALUE_1, VALUE_2, FLOOR, EVENT_1, EVENT_2, END}, END, 4, 0},
@@ -182,7 +182,7 @@ GUARD(page_that_lies_is_refused)
         struct writer pages[7] = {{0}};
         struct page_author floor;
         struct pruned_branch branch = {0};
-        struct page_item items[END + 4];
+        struct page_item items[END + 4] = {{0}};
         struct query query;
         struct query other = {.kind = QUERY_KEPT};
 
