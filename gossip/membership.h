@@ -150,8 +150,8 @@ int gossip_received_directly_by(const struct gossip *gossip, struct gossip_dot d
 /* Writes this node's last event, which says that it leaves for good; the result comes from
  * gossip_result_pop(). A second call gives the same dot, as repeated. Later publications have the
  * result LEFT. Run the node until gossip_received_by() shows that another member has the event,
- * then stop it. It waits while the node may have a fork to mend, and so do later publications;
- * for missing branches, five minutes after the last cut or copy.
+ * then stop it. It waits while the node may have a fork to mend, and so do later publications.
+ * It gives up a missing branch five minutes after the last cut or copy.
  * LIMIT, OBSERVER, NOMEM. */
 int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket);
 

@@ -218,8 +218,8 @@ static int give_values(struct gossip_node *node, struct query query, struct writ
     return result;
 }
 
-/* Moves *after to the next kept value of its author, or as near to it as one look at the store
- * leads. Returns 1, or 0 at the end. */
+/* Reads one place, and moves *after towards the next kept value of author. Returns 1, or 0 at the
+ * end. */
 static int step_to_value(struct gossip_node *node, const uint8_t *author, struct place *after)
 {
     struct place place = *after;

@@ -59,7 +59,7 @@ void query_write(const struct query *query, struct writer *writer);
 bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query);
 
 enum page_item_kind {
-    PAGE_VERSION = 1, /* 16 bytes that change with the floor; in other pages, cuts_sum(). */
+    PAGE_VERSION = 1, /* 16 bytes that change with the floor, or else with the cuts. */
     PAGE_PROOF = 2,   /* The proof that has cut the next author. */
     PAGE_AUTHOR = 3,
     PAGE_VALUE = 4, /* The excerpt of a put. */

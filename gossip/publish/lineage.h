@@ -17,7 +17,7 @@ struct lineage;
 enum branch_origin {
     BRANCH_STORED,
     BRANCH_FORGOTTEN, /* It comes from a peer. */
-    BRANCH_PRUNED,    /* So does this, without its beginning. It may be a branch that we know. */
+    BRANCH_PRUNED,    /* A peer has pruned its beginning. We may know the same branch already. */
 };
 
 /* Begins after event last of the author, which is stored or at the floor. DAMAGED, IO, NOMEM. */
@@ -57,7 +57,7 @@ size_t keyed_original_size(const struct lineage *lineage);
 
 const char *keyed_original_key(const struct keyed_original *original);
 
-/* Whether lineage knows what its last event had seen, and original, the same event, does not. */
+/* original is the last event of lineage. Returns whether only lineage knows its context. */
 bool keyed_original_knows_less(const struct keyed_original *original,
                                const struct lineage *lineage);
 

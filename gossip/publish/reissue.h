@@ -99,8 +99,8 @@ struct reissue {
     size_t waiting_capacity;
     size_t waiting_bytes;
     bool has_forgotten_put; /* One of them is a put that this store had lost. */
-    uint64_t pages_ms; /* Until then they wait for the rest of a pruned branch; 0: they do not. */
-    bool has_diverged; /* Some author has: a floor waits for its copies. */
+    uint64_t pages_ms;      /* Until then copies wait for more pages of a pruned branch; else 0. */
+    bool has_diverged;      /* Some author has: a floor waits for its copies. */
     bool is_full;      /* There was no room for all events: search again when these are written. */
     bool seeks;        /* A peer may have a branch that we have not asked for. */
     uint64_t seek_ms;  /* When to ask peers again that did not answer; 0: there are none. */

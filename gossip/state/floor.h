@@ -169,7 +169,7 @@ struct holdings {
     /* audit.c has compared values, in this state. A node with a floor saves that instead. */
     bool is_audited;
     uint8_t audit_stamp[AUDIT_STAMP_SIZE];
-    uint64_t branch_cuts; /* With these cuts, its pruned branches of ours have their copies. */
+    uint64_t branch_cuts; /* The cuts when we last copied all that it has of our pruned branches. */
 };
 
 /* For how long we have not heard a member: absence.c. since_ms is not in the future. */

@@ -27,7 +27,7 @@ enum {
     AUDITS_MAX = 32,
     /* A comparison that takes longer lets another peer have its turn. */
     HOURS_MAX = 24,
-    /* So long it waits for copies to be written. Then it is repeated later. */
+    /* A comparison waits so long for copies. If they are not written, it is repeated later. */
     COPIES_MS = 60000,
 };
 
@@ -328,7 +328,7 @@ static int finish(struct gossip_node *node, struct audit *audit)
     return GOSSIP_OK;
 }
 
-/* The list of values has ended, or a branch. */
+/* Ends the list of values, or a branch. */
 static int end_part(struct gossip_node *node, struct audit *audit)
 {
     fetch_clear(&audit->fetch);

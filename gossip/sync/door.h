@@ -17,7 +17,7 @@ enum gossip_verdict door_open(struct gossip_node *node, enum datagram_kind kind,
 /* The entry with the newest secret that the node knows. */
 const struct keyring_entry *door_newest(const struct gossip_node *node);
 
-/* Whether no secret of a later generation is known that may be told. */
+/* Whether the node knows no secret of a later generation, apart from withheld ones. */
 bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry);
 
 /* The entry whose secret a hello bears, after so many without an answer. */

@@ -12,7 +12,7 @@ bool leaving_may_begin(const struct gossip_node *node)
 {
     const struct reissue *reissue = &node->reissue;
     bool may_be_forked = epoch_is_unconfirmed(node) || amnesia_writes_alone(node);
-    /* Without room it looks for no branch, and deletes would wait behind the leaving. */
+    /* A node with a full disk looks for no branch. To wait would also block later deletes. */
     bool searches = reissue->is_cut && !node->space.is_read_only;
     bool is_patient =
         searches && node->now_ms - most(reissue->cut_ms, reissue->written_ms) < PATIENCE_MS;

@@ -7,7 +7,7 @@
 #include "gossip/state/state.h"
 
 /* False while the node mends a fork, or has written alone and may have one. It does not wait for a
- * branch of a silent member, nor over five minutes for one that does not come. */
+ * silent member's branch. It gives up other branches after five minutes without progress. */
 bool leaving_may_begin(const struct gossip_node *node);
 
 #endif

@@ -315,7 +315,7 @@ static int would_copy_again(struct gossip_node *node, struct peer *peer)
     return peer->holdings.misreads_floor;
 }
 
-/* Only its own key gets the events behind an author's cut. */
+/* Only the owner of an author gets the events behind its cut. */
 static bool may_ask(const struct gossip_node *node, const struct peer *peer,
                     const struct query *query)
 {

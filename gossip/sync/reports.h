@@ -32,7 +32,7 @@ void reports_clear(struct gossip_node *node);
 /* This neighbour hears other nodes than before, so it has the next turn to be asked. */
 void reports_ask_first(struct gossip_node *node, uint32_t neighbour);
 
-/* A neighbour has fallen silent. Others have left it to that one to tell us who is back. */
+/* Call this when a neighbour falls silent. We may have missed its news that a member is back. */
 void reports_note_loss(struct gossip_node *node);
 
 #endif
