@@ -101,7 +101,7 @@ static const struct {
      "                 invite SOME by NODE [rights LIST] [expire-after TIME [may-return]]\n"
      "                      [writes \"PREFIX\", none or all]; leave NODES, renew by NODE\n"
      "                 remove NODES by NODE; evict, admit or take-floor NODE by NODE\n"
-     "                 expect [not] EXPECTATION [within TIME]\n"
+     "                 expect [not] EXPECTATION [within TIME] [for TIME]\n"
      "    FAULT        link [NODES -> NODES] [latency TIME] [jitter TIME] [loss PERCENT]\n"
      "                      [duplicate PERCENT] [reorder PERCENT [by TIME]] [bandwidth SPEED]\n"
      "                 topology ring, line, grid, tree COUNT or full; cut NODES -> NODES\n"

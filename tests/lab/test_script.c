@@ -71,7 +71,7 @@ static const struct {
     {BYTES("nodes 2\nexpect values * \"k\" newest \"a\" \"b\"\n"),
      "2: found \"b\", expected the end of the line"},
     {BYTES("nodes 2\nexpect same-values \"k\"\n"),
-     "2: found \"k\", expected within, a node, or the end of the line"},
+     "2: found \"k\", expected within, for, a node, or the end of the line"},
     {BYTES("nodes 2\nprune n1 5\n"),
      "2: found 5, expected another node, keep, older-than, or the end of the line"},
     {BYTES("nodes 2\nevict n1 by n1\n"),
@@ -301,7 +301,7 @@ static const struct {
      "relation, events, deliveries, concurrent, values, same-values, pruned, member, latency, "
      "datagrams, output, exit, ready, healthy, store, sent or refused"},
     {BYTES("nodes 3\nexpect converged in 5s\n"),
-     "2: found in, expected within, a node, or the end of the line"},
+     "2: found in, expected within, for, a node, or the end of the line"},
     {BYTES("nodes 3\nexpect converged within\n"),
      "2: found the end of the line, expected within how long, a time such as 500ms, 10s, 2m or 1h, "
      "at most 400d, and not 0"},
@@ -340,7 +340,7 @@ static const struct {
     {BYTES("nodes 3\nexpect exit n1 256\n"),
      "2: found 256, expected another node, or an exit code, a number from 0 to 255"},
     {BYTES("nodes 3\nexpect no-loss n7\n"),
-     "2: found n7, expected within, a node, or the end of the line"},
+     "2: found n7, expected within, for, a node, or the end of the line"},
     {BYTES("nodes 3\nat 1s expect converged within 10s\nat 5s kill n1\n"),
      "3: found at 5s, expected a time from 11s on, where the lines before may end"},
     {BYTES("nodes 3\nexpect converged within 401d\n"),

@@ -85,6 +85,7 @@ class LocalTest(LabTest):
 
     def test_writes(self):
         self.assert_writes("local")
+        self.assert_restarts("local")
 
     def test_unconfirmed(self):
         """Such a write is not refused: its event is there."""

@@ -53,6 +53,7 @@ class NetnsTest(LabTest):
 
     def test_writes(self):
         self.assert_writes("netns")
+        self.assert_restarts("netns")
 
     def test_operations(self):
         self.assert_operations("netns")

@@ -119,7 +119,7 @@ class StudiesTest(LabTest):
             self.play(SET_BACK % pruning, "--seeds", "1..20")
 
     def test_a_write_that_is_cut_short_is_told(self):
-        self.assertIn("n1 notices: it ends before 1 write is acknowledged", self.play("nodes 1\nat 3s publish n1\nkill n1\n"))
+        self.assertIn("n1 notices: it ends before 1 write is acknowledged", self.play("nodes 1\nat 3s publish n1\nat 3s kill n1\n"))
         self.assertNotIn("notices", self.play("nodes 1\nat 3s publish n1\nat +1s kill n1\n"))
 
     def test_a_seed_draws_as_in_the_release(self):

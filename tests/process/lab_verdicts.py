@@ -28,6 +28,7 @@ class VerdictTest(labs.LabTest):
 
     def test_writes(self):
         self.assert_writes("sim")
+        self.assert_restarts("sim")
 
     def test_operations(self):
         self.assert_operations("sim")
@@ -57,6 +58,60 @@ class VerdictTest(labs.LabTest):
         failed = self.failed("nodes 2\nkill any 1 of n2\n" + "".join(f"expect not {line}\n" for line in lines))
         self.assertEqual(len(failed), len(lines), failed)
 
+    def test_within_covers_the_nodes_that_come_back(self):
+        faults = [f"{word} n3 for 10s" for word in ("kill", "stop", "pause", "reboot", "power-loss")]
+        for fault in *faults, "every 10s for 10s start *\nkill n3", "every 25s for 2m kill n3 for 15s":
+            for check in "converged", 'values * "k" "v"', "not events * 0":
+                with self.subTest(fault=fault, check=check):
+                    story = f'{fault}\nput n1 "k" "v"\nexpect {check} within 1m\n'
+                    self.play("nodes 3\nat 5s\n" + story + "expect events n3 1\n")
+                    self.assertEqual(len(self.failed("nodes 3\nat 5s partition n3 | *\n" + story)), 1)
+
+    def test_within_while_some_node_is_always_down(self):
+        self.play("nodes 5\nat 5s publish n1\nat 6s every 4s for 1m kill any 1 for 5s\n"
+                  "expect events * 1 within 30s\n")
+
+    def test_within_does_not_wait_for_the_end_of_an_outage_that_it_expects(self):
+        for check in "member n3 silent", "not member n3 alive", "member n2 n3 silent":
+            self.play(f"nodes 3\nat 5s kill n2 n3 for 2m\nexpect {check} within 5m\n")
+        self.failed("nodes 2\nat 5s partition n1 | n2\nkill n2 for 2m\nexpect member n2 alive on n1 within 5m\n")
+
+    def test_nodes_that_are_left_out_are_named(self):
+        script = ("nodes 4\nat 5s kill n3 for 9s\npause n4\npublish n1\nexpect converged within 9s\n"
+                  "expect events n1 1\nexpect causal\nexpect no-loss within 1m\n")
+        self.assertEqual([check.get("without") for check in self.play(script)["checks"][:4]],
+                         [["n3", "n4"], None, None, ["n4"]])
+        self.assertIn("line 5\n            without n3 n4\n", self.read("summary.txt"))
+        name = self.write(script)
+        for arguments in (name,), (name, "--seeds", "1..3"), (name, name):
+            self.assertIn("note: checks left out n3 n4 (", self.lab("run", *arguments)[0])
+
+    def test_for_checks_all_of_its_time(self):
+        unseen = 'put n1 "k" "v"\nexpect not values n2 "k" "v" for 30s\n'
+        for start in "", "at 5s ":
+            self.play(f"nodes 2\n{start}partition n1 | n2 for 30s\n{unseen}expect converged within 2m for 9s\n")
+        (_, witness), = self.failed("nodes 2\nlink latency 50ms\nat 5s " + unseen)
+        self.assertRegex("|".join(witness), r"^it holds at n2\|it was true only until 5\.\d+ s$")
+        self.failed('nodes 2\nlink latency 50ms\nat 5s put n1 "k" "v" ttl 2s\nexpect values n2 "k" none for 1m\n')
+        self.failed('nodes 2\nat 5s put n1 "k" "v" ttl 9s\nexpect values * "k" "v" within 5s for 1m\n')
+        self.play('nodes 2\nat 5s kill n2 for 9s\npublish n1\nexpect events * 1 for 9s\npublish n2\n'
+                  'expect events n2 2 within 1m\n')
+        self.play('nodes 2\nput n1 "k" "v"\nat 5s kill n2 for 2s\nexpect values * "k" "v" for 9s\n')
+        self.play("nodes a for\nexpect converged a for\nexpect converged for\nexpect converged * for 1s\n")
+        self.assertIn("from 9s on", self.refusal("nodes 2\nexpect converged for 9s\nat 5s kill n1\n").replace(" s", "s"))
+
+    def test_an_end_waits_only_for_earlier_writes_of_its_own_nodes(self):
+        for end in "kill n1\nstart n1", "reboot n1", "kill any 2 for 1s", "kill *\nstart *":
+            self.play(f"nodes 2\nat 5s publish n1\n{end}\nexpect clock * {{n1:1}} within 1m\n")
+        self.play("nodes 2\nat 5s publish n1\nkill n2\nexpect events n2 0\n")
+        self.play("nodes 1\nat 5s load 500/s for 2s\nkill n1\nexpect events n1 <= 20\nexpect events n1 >= 1\n")
+        self.play("nodes 1\nat 5s publish n1\nkill n1 for 5s\nat 10s publish n1\nexpect events n1 2\n")
+
+    def test_shrinking_lets_a_kill_wait(self):
+        self.lab("run", self.write("nodes 1\nat 1s skew n1 1s\nat 5s publish n1\nkill n1\nexpect events n1 0\n"),
+                 "--shrink", code=NO)
+        self.assertNotIn("skew", self.read("shrunk.lab"))
+
     def test_heard_through_another(self):
         self.play("nodes 3\nat 9s cut n1 <-> n3\nat 2m expect member n3 heard on n1\n"
                   "expect not member n3 alive on n1\nkill n3\nexpect not member n3 heard within 9m\n")
@@ -70,7 +125,13 @@ class VerdictTest(labs.LabTest):
                 "expect causal\ncut n1 -> n2\nkill n1": {"unchecked-change": 2},
                 "at 5s disk n1 full\npublish n1 3 of 60KiB\nat 1m expect refused n1 3": {"refused": 3},
                 "at 5s kill n2\npublish n1 received-by 1\nexpect refused n1 1": {"unconfirmed": 1},
-                "at 5s disk n1 slow 5s\npublish n1\nkill n1\nexpect causal": {"unanswered": 1},
+                "at 5s disk n1 slow 5s\npublish n1\nat +0s kill n1\nexpect causal": {"unanswered": 1},
+                "at 5s disk n1 slow 5s\npublish n1\npower-loss n1\nexpect causal": {"unanswered": 1},
+                "at 5s disk n1 slow 2s\npublish n1\nkill n1\nexpect events n1 1": {},
+                "link latency 50ms\nat 5s publish n1\nexpect not events n2 1 within 9s": {"true-at-once": 1},
+                "link latency 50ms\nat 5s publish n1\nexpect not events n2 0 within 9s": {},
+                "at 5s kill n2 for 9s\nexpect converged": {"unchecked-return": 1},
+                "load 1/s for 9s\nexpect causal for 5s\nat 20s expect causal": {},
                 "kill n1\nload 1/s on n1 for 2s\nevery 1s for 1s publish n1\nat 9s expect causal": {"left-out": 5},
                 "kill *\nkill any 1\nexpect causal": {"left-out": 1},
                 "at 1s config n1 keep = 5\nexpect causal": {"unread-config": 1},

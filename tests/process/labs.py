@@ -309,6 +309,27 @@ class LabTest(unittest.TestCase):
         self.assertCountEqual(re.split(", | or ", error.strip().split("expected ")[-1]),
                               {line.split()[0] for line in [*pairs, *OF_HISTORY, "output"]})
 
+    def assert_restarts(self, place):
+        """A write outlives the end of its node, the clock counts on, and a check waits for a return."""
+        verdict = self.verdict("""nodes 2
+            period 100ms
+            put n1 "k" "v"
+            kill n1
+            start n1
+            expect values n1 "k" "v"
+            publish n1
+            stop n1
+            start n1
+            publish n1
+            expect clock n1 {n1:3}
+            kill n2 for 300ms
+            put n1 "k" "w"
+            expect values n1 "k" "w" for 100ms
+            expect converged within 60s
+            expect clock n2 {n1:4}
+            """, place)
+        self.assertNotIn("warnings", verdict)
+
     def assert_writes(self, place):
         """A ttl, copies, and settings that hold for one node and from its next start."""
         self.verdict(r"""nodes 3

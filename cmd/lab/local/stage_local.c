@@ -280,7 +280,7 @@ static bool local_read_values(struct stage *stage, struct reading *reading)
     return local_tell_links(local) && local_get(local, reading);
 }
 
-static size_t local_waiting(struct stage *stage, bool with_disks)
+static size_t local_waiting(struct stage *stage, struct node_set nodes, bool with_disks)
 {
     struct local *local = local_of(stage);
     size_t waiting = 0;
@@ -289,7 +289,7 @@ static size_t local_waiting(struct stage *stage, bool with_disks)
     for (unsigned i = 0; i < local->count; i++) {
         const struct local_node *node = &local->nodes[i];
 
-        if (node->pid == 0 || node->is_paused)
+        if (!node_set_has(&nodes, i) || node->pid == 0 || node->is_paused)
             continue;
         waiting += node->queued + node->asked;
         if (node->answered > node->shown)

@@ -124,6 +124,7 @@ static void settle_times(struct script *script)
 {
     uint64_t now_ms = 0;
     bool is_known = true;
+    bool follows_write = false;
 
     for (size_t i = 0; i < script->count; i++) {
         struct statement *statement = &script->statements[i];
@@ -137,11 +138,15 @@ static void settle_times(struct script *script)
             now_ms += statement->at_ms;
             is_known = is_known && !statement->is_time_drawn;
         }
-        if (is_known && now_ms > 0) {
+        follows_write = (follows_write && !statement->is_at) ||
+                        statement_has(statement, TRAIT_WRITES) || statement->kind == STATEMENT_LOAD;
+        /* With a time, a kill would no longer wait for the write. */
+        if (is_known && now_ms > 0 && !(follows_write && statement_has(statement, TRAIT_PATIENT))) {
             statement->is_at = true;
             statement->is_relative = false;
             statement->at_ms = now_ms;
         }
+        now_ms += statement->stays_ms;
         if (statement->is_within)
             is_known = false;
     }

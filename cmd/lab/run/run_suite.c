@@ -78,7 +78,7 @@ static void play_apart(struct progress *progress, struct ending *ending)
     take_file(err, &ending->err);
 }
 
-/* Among several scripts, one that passes gets a single line, and its warnings. */
+/* Among several scripts, one that passes gets a single line, its warnings and its note. */
 static enum exit_code show(const struct progress *progress, const struct junit_test *test)
 {
     static const char *const words[JUNIT_RESULTS] = {"ok", "FAILED", "ERROR"};
@@ -96,8 +96,10 @@ static enum exit_code show(const struct progress *progress, const struct junit_t
         text_add_escaped(&text, directory, strlen(directory), TEXT_ESCAPE_TERMINAL);
         text_add(&text, "\n");
     }
-    for (const char *at = test->out; is_brief && at && (at = strstr(at, "\nwarning: ")); at++)
-        text_print(&text, "%8s%.*s\n", "", (int)strcspn(at + 1, "\n"), at + 1);
+    for (const char *at = test->out; is_brief && at && (at = strchr(at, '\n')); at++)
+        if (strncmp(at + 1, "warning: ", strlen("warning: ")) == 0 ||
+            strncmp(at + 1, "note: ", strlen("note: ")) == 0)
+            text_print(&text, "%8s%.*s\n", "", (int)strcspn(at + 1, "\n"), at + 1);
     if (test->out && !is_brief)
         text_print(&text, has_line ? "\n%s\n" : "%s", test->out);
     code = output_print(&text);

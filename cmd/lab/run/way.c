@@ -22,7 +22,7 @@ struct way {
 
 bool way_can_wait(const struct statement *statement)
 {
-    return statement && statement->kind == STATEMENT_EXPECT &&
+    return statement && statement->kind == STATEMENT_EXPECT && statement->stays_ms == 0 &&
            !statement_has(statement, TRAIT_FINAL);
 }
 

@@ -52,7 +52,8 @@ function checkItem(diagram, check) {
   const lines = check.witness.map(line => readWitness(diagram.picture, String(line ?? '')));
   const witness = witnessOf(check, lines.flat()), [first, second] = witness.events;
   const isPair = /^relation/i.test(title) || first?.twins.includes(second);
-  const remarks = [!check.reached && word, check.took_ms && `after ${duration(check.took_ms)}`, check.line && `line ${check.line}`];
+  const without = Array.isArray(check.without) && `without ${check.without.join(' ')}`;
+  const remarks = [!check.reached && word, check.took_ms && `after ${duration(check.took_ms)}`, without, check.line && `line ${check.line}`];
   return element('li', tone, mark, element('div', '',
     witnessLink(diagram, title, witness, first, isPair ? second : null), ' ',
     element('small', '', remarks.filter(Boolean).join(', ')),

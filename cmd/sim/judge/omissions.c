@@ -1,6 +1,8 @@
 #include "cmd/sim/judge/omissions.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "cmd/base/json_writer.h"
 
@@ -23,6 +25,11 @@ static const struct {
     [OMISSION_UNCHECKED_WRITE] = {"unchecked-write", "writes that no `expect` came after"},
     [OMISSION_UNCHECKED_CHANGE] = {"unchecked-change",
                                    "faults and other changes that no `expect` came after"},
+    [OMISSION_UNCHECKED_RETURN] = {"unchecked-return",
+                                   "nodes that came back after the last check had left them out"},
+    [OMISSION_TRUE_AT_ONCE] =
+        {"true-at-once",
+         "checks with `not ... within` that held at once (`for` checks all of that time)"},
 };
 
 void omissions_add(struct omissions *omissions, enum omission kind, uint64_t count, unsigned line)
@@ -32,14 +39,43 @@ void omissions_add(struct omissions *omissions, enum omission kind, uint64_t cou
     omissions->counts[kind] += count;
 }
 
+static void add_node(struct omissions *omissions, const char *name, size_t length)
+{
+    char *known = omissions->nodes;
+    size_t room = sizeof(omissions->nodes) - strlen(known);
+
+    for (; *known; known += strcspn(known, " ") + 1)
+        if (strncmp(known, name, length) == 0 && known[length] == ' ')
+            return;
+    if (length + 2 > room)
+        omissions->has_more_nodes = true;
+    else
+        snprintf(known, room, "%.*s ", (int)length, name);
+}
+
+void omissions_add_nodes(struct omissions *omissions, const char *names)
+{
+    while (*names) {
+        size_t length = strcspn(names, " ");
+
+        add_node(omissions, names, length);
+        names += length + (names[length] == ' ');
+    }
+}
+
 void omissions_merge(struct omissions *sum, const struct omissions *more)
 {
+    omissions_add_nodes(sum, more->nodes);
+    sum->has_more_nodes = sum->has_more_nodes || more->has_more_nodes;
     for (enum omission i = 0; i < OMISSIONS; i++)
         omissions_add(sum, i, more->counts[i], more->lines[i]);
 }
 
 void omissions_print(const struct omissions *omissions, struct text *ret_text)
 {
+    if (*omissions->nodes)
+        text_print(ret_text, "note: checks left out %s%s(not running, or no member)\n",
+                   omissions->nodes, omissions->has_more_nodes ? "and more " : "");
     for (enum omission i = 0; i < OMISSIONS; i++) {
         if (omissions->counts[i] == 0)
             continue;

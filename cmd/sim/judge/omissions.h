@@ -21,6 +21,8 @@ enum omission {
     OMISSION_NOBODY_ASKED,
     OMISSION_UNCHECKED_WRITE,
     OMISSION_UNCHECKED_CHANGE,
+    OMISSION_UNCHECKED_RETURN,
+    OMISSION_TRUE_AT_ONCE,
     OMISSIONS,
 };
 
@@ -28,9 +30,14 @@ enum omission {
 struct omissions {
     uint64_t counts[OMISSIONS];
     unsigned lines[OMISSIONS]; /* Of the first one; 0: it is not known. */
+    /* The nodes that checks have left out, each with a blank after it. These are names, because the
+     * runs of a sweep can have different nodes. */
+    char nodes[160];
+    bool has_more_nodes;
 };
 
 void omissions_add(struct omissions *omissions, enum omission kind, uint64_t count, unsigned line);
+void omissions_add_nodes(struct omissions *omissions, const char *names); /* "n1 n3" */
 void omissions_merge(struct omissions *sum, const struct omissions *more);
 
 /* Add a line for each kind that there is; or the list "warnings" of JSON, unless it is empty. */

@@ -219,16 +219,18 @@ void lines_samples(const struct report *report, struct text *ret_text)
     }
 }
 
-static void add_witness(const struct text *witness, struct text *text)
+/* Adds the parts of whole as a list. */
+static void add_parts(const char *name, const struct text *whole, const char *separator,
+                      struct text *text)
 {
-    const char *line = witness->data ? witness->data : "";
+    const char *part = whole->data ? whole->data : "";
 
-    json_open_list(text, "witness");
-    while (*line) {
-        size_t length = strcspn(line, "\n");
+    json_open_list(text, name);
+    while (*part) {
+        size_t length = strcspn(part, separator);
 
-        json_put_bytes(text, NULL, line, length);
-        line += length + (line[length] == '\n');
+        json_put_bytes(text, NULL, part, length);
+        part += length + (part[length] != '\0');
     }
     json_close_list(text);
 }
@@ -243,7 +245,9 @@ static void add_check(const struct check *check, struct text *text)
     json_put_number(text, "time_ms", check->time_ms);
     json_put_number(text, "took_ms", check->took_ms);
     json_put_flag(text, "reached", !check->was_not_reached);
-    add_witness(&check->witness, text);
+    add_parts("witness", &check->witness, "\n", text);
+    if (check->without.size > 0)
+        add_parts("without", &check->without, " ", text);
     json_close(text);
 }
 

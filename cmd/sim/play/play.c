@@ -89,6 +89,37 @@ static uint64_t next_due(const struct play *play, const struct repeated *repeate
     return due <= repeated->until_ms ? due : UINT64_MAX;
 }
 
+static bool comes_back(const struct play *play, unsigned node, uint64_t end_ms,
+                       uint64_t script_end_ms)
+{
+    for (size_t i = 0; i < play->ending_count; i++) {
+        const struct ending *ending = &play->endings[i];
+
+        if (ending->deed.number == play->holders[node] && ending->due_ms < end_ms &&
+            ending->script_ms < script_end_ms)
+            return true;
+    }
+    for (size_t i = 0; i < play->repeated_count; i++) {
+        const struct statement *statement = &play->script->statements[play->repeated[i].index];
+
+        if ((statement->kind == STATEMENT_START || statement->kind == STATEMENT_RESUME) &&
+            node_set_has(&statement->nodes, node) && play_fits(play, statement, node) &&
+            next_due(play, &play->repeated[i]) < script_end_ms)
+            return true;
+    }
+    return false;
+}
+
+struct node_set play_returning(const struct play *play, uint64_t end_ms, uint64_t script_end_ms)
+{
+    struct node_set nodes = {0};
+
+    for (unsigned i = 0; i < play->script->node_count; i++)
+        if (!play_runs(play, i) && comes_back(play, i, end_ms, script_end_ms))
+            node_set_add(&nodes, i);
+    return nodes;
+}
+
 void play_note_check(struct play *play, const struct statement *statement)
 {
     bool is_early = false;
@@ -103,7 +134,10 @@ void play_note_check(struct play *play, const struct statement *statement)
         is_down = is_down || (node_set_has(&statement->others, i) && !play_runs(play, i));
         is_alone = is_alone || judge_lacks_hearer(play->stage->journal, statement, i);
     }
-    if (is_early)
+    if (statement->is_negated && statement->is_within && statement->stays_ms == 0 &&
+        play->asked.was_true_at_once)
+        play_omit(play, OMISSION_TRUE_AT_ONCE, statement->line);
+    if (is_early && statement->stays_ms == 0)
         play_omit(play, OMISSION_EARLY_CHECK, statement->line);
     if (is_down && statement->member == MEMBER_ACTIVE && !statement->is_negated && has_passed)
         play_omit(play, OMISSION_ACTIVE_BUT_DOWN, statement->line);
@@ -182,8 +216,30 @@ static void settle(struct play *play)
     uint64_t end_ms = play_now(play) + ANSWER_MS;
 
     while (!play->failed && play_now(play) < end_ms &&
-           play->stage->ops->waiting(play->stage, true) > 0)
+           play->stage->ops->waiting(play->stage, node_set_below(play->script->node_count), true) >
+               0)
         pass(play, play_now(play) + LOOK_MS);
+}
+
+/* Waits until the writes that nodes have been asked for so far are on disk. Under a load a node may
+ * never be idle, so it is enough that it owes only later writes. */
+static void await_writes(struct play *play, struct node_set nodes)
+{
+    struct stage *stage = play->stage;
+    uint64_t end_ms = play_now(play) + ANSWER_MS;
+    uint32_t earlier[SCRIPT_NODES_MAX];
+
+    memcpy(earlier, play->writes, sizeof(earlier));
+    for (unsigned i = 0; i < play->script->node_count; i++) {
+        while (node_set_has(&nodes, i) && !play->failed && play_now(play) < end_ms &&
+               stage->ops->waiting(stage, node_set_of(i), true) > 0) {
+            uint32_t later = play->writes[i] - earlier[i];
+
+            if (later > 0 && stage->journal->nodes[i].owed <= later)
+                break;
+            pass(play, play_now(play) + LOOK_MS);
+        }
+    }
 }
 
 /* ---- The whole script. ---- */
@@ -295,6 +351,11 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
         settle(play);
         script_ms += play_now(play) - began_ms;
     }
+    /* The script's time stays, so that a `for` is over where later lines expect it. By hand, each
+     * statement has a time that nobody has typed. */
+    if (statement_has(statement, TRAIT_PATIENT) && statement->every_ms == 0 &&
+        (!statement->is_at || play->script->by_hand))
+        await_writes(play, statement->nodes);
     play->is_refused = false;
     if (play->failed && statement->kind == STATEMENT_EXPECT)
         play_add_check(play, statement->line)->was_not_reached = true;
@@ -303,7 +364,7 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
     else if (statement->every_ms > 0 || statement->kind == STATEMENT_LOAD)
         begin_repeating(play, index, script_ms);
     else if (statement_has(statement, TRAIT_ASKS))
-        play_ask(play, index);
+        play_ask(play, index, script_ms);
     else
         play_perform(play, index, script_ms);
 }
@@ -453,8 +514,10 @@ const struct check *outcome_failure(const struct outcome *outcome)
 
 void outcome_clear(struct outcome *outcome)
 {
-    for (size_t i = 0; i < outcome->count; i++)
+    for (size_t i = 0; i < outcome->count; i++) {
         text_clear(&outcome->checks[i].witness);
+        text_clear(&outcome->checks[i].without);
+    }
     free(outcome->checks);
     *outcome = (struct outcome){0};
 }

@@ -179,9 +179,13 @@ static void bring_back(struct play *play, const struct deed *deed)
                                                                           : STATEMENT_START,
                                    .line = fault->line};
 
-    for (unsigned i = 0; i < play->script->node_count && !play->failed; i++)
-        if (play->holders[i] == deed->number)
-            play_at_node(play, &back, i);
+    for (unsigned i = 0; i < play->script->node_count && !play->failed; i++) {
+        if (play->holders[i] != deed->number)
+            continue;
+        play_at_node(play, &back, i);
+        if (node_set_has(&play->unjudged, i))
+            omissions_add(&play->unchecked, OMISSION_UNCHECKED_RETURN, 1, fault->line);
+    }
     play->is_refused = false; /* The journal tells of it; nobody waits for an answer. */
 }
 
@@ -220,7 +224,8 @@ void play_end_faults(struct play *play, uint64_t script_ms)
         const struct ending ending = play->endings[i];
         const struct statement *statement = statement_of(play, &ending.deed);
 
-        if (play->failed || (ending.due_ms > play_now(play) && ending.script_ms > script_ms)) {
+        if (play->failed || play_outlasts_check(play, &ending) ||
+            (ending.due_ms > play_now(play) && ending.script_ms > script_ms)) {
             play->endings[kept++] = ending;
             continue;
         }

@@ -30,10 +30,16 @@ static bool stop(struct play *play, const struct statement *statement, unsigned 
 
 static bool start(struct play *play, const struct statement *statement, unsigned node)
 {
+    bool has_run = play->stage->journal->nodes[node].has_run;
+
     play->unread[node] = 0;
     if (statement->program && play->stage->ops->install)
         play->stage->ops->install(play->stage, node, statement->program);
-    return play->stage->ops->start(play->stage, statement->line, node);
+    if (!play->stage->ops->start(play->stage, statement->line, node))
+        return false;
+    if (has_run)
+        play->recovered_ms = play_now(play) + RECOVERY_MS;
+    return true;
 }
 
 /* With `for`, the end of that time starts the node. */
@@ -229,6 +235,7 @@ static bool publish(struct play *play, const struct statement *statement, unsign
         publication.key = key.data;
         publication.data = text.data;
         publication.data_size = text.size;
+        play->writes[node]++;
         journal_asked(stage->journal, play_now(play), statement->line, node, key.data);
         play_require(play, statement->line, stage->ops->publish(stage, node, &publication));
         free(key.data);

@@ -20,6 +20,9 @@ enum {
      * judge it, a virtual one does not. */
     MOMENT_MS = 100,
     LATE_MS = 1000,
+    /* A program that has just started again still prints what it had before. A mistake of its
+     * recovery shows only after it has worked for a moment. */
+    RECOVERY_MS = 1000,
 };
 
 /* A repeated statement or a load, which goes on while later statements are carried out. */
@@ -43,6 +46,17 @@ struct asked {
     uint64_t version;   /* Of the journal, when it was last judged. */
     uint64_t again_ms;  /* It is not judged again before this time. */
     bool is_unanswered; /* A node could not show its values: ask again soon. */
+
+    uint64_t asked_ms;  /* When the run came to the statement, ... */
+    uint64_t script_ms; /* ... and the same by the script's time. */
+    bool was_true_at_once;
+    bool is_staying; /* It has been true since true_ms, and must stay so until end_ms. */
+    uint64_t true_ms;
+    uint64_t recovered_ms;    /* With `within`, an output counts only from then on. */
+    struct node_set covered;  /* These nodes ran at a moment at which it was true. */
+    struct node_set awaited;  /* The script brings these back in time, ... */
+    struct node_set returned; /* ... and has brought these back. */
+    struct node_set without;  /* These were left out of the judgements that count. */
 };
 
 /* A fault with `for` that has yet to end. */
@@ -62,14 +76,16 @@ struct play {
     struct asked asked;
     const struct reading **reads; /* What each get has shown, by the index of its statement. */
     size_t read_capacity;
-    uint64_t sample_ms; /* When to read the clocks next. */
-    uint64_t late_ms;   /* How far the run is behind the script's time. */
+    uint64_t sample_ms;    /* When to read the clocks next. */
+    uint64_t late_ms;      /* How far the run is behind the script's time. */
+    uint64_t recovered_ms; /* RECOVERY_MS after the last restart of a node. */
     struct wiring *wiring;
     struct splitmix lots[STATEMENTS];  /* By kind, so that shrinking changes few choices. */
     struct splitmix mark_lots;         /* For \{N} in texts. */
     uint64_t marked;                   /* The last number for \#. */
     struct node_set chosen;            /* By the last deed. */
     struct node_set hidden;            /* Behind a NAT. */
+    struct node_set unjudged;          /* The last check of all nodes has left these out. */
     unsigned unread[SCRIPT_NODES_MAX]; /* The line of a config that no start has read; 0: none. */
     uint64_t deed_count;
     struct ending *endings;
@@ -81,6 +97,7 @@ struct play {
     uint64_t holders[SCRIPT_NODES_MAX]; /* The deed that has last changed each process. */
     uint64_t published;                 /* How many made-up events were published. */
     uint64_t written;                   /* How many writes were asked for. */
+    uint32_t writes[SCRIPT_NODES_MAX];  /* The same for each node. */
     struct omissions unchecked;         /* Writes and changes since the last expectation. */
     bool has_started;                   /* play_start() was called. */
     bool failed;                        /* The run cannot go on; a check says why. */
@@ -105,6 +122,10 @@ bool play_is_at(const struct play *play, const struct statement *statement, unsi
 bool play_fits(const struct play *play, const struct statement *statement, unsigned node);
 
 void play_omit(struct play *play, enum omission kind, unsigned line);
+
+/* The nodes that do not run now, and that a `for` or a repeated statement brings back before
+ * end_ms, which is script_end_ms by the script's time. */
+struct node_set play_returning(const struct play *play, uint64_t end_ms, uint64_t script_end_ms);
 
 /* Notes how an expectation that has been judged may mislead. */
 void play_note_check(struct play *play, const struct statement *statement);
@@ -145,7 +166,10 @@ void play_read_outputs(struct play *play, const struct statement *statement);
 
 /* ---- Expectations and gets (play_asks.c). ---- */
 
-void play_ask(struct play *play, size_t index);
+void play_ask(struct play *play, size_t index, uint64_t script_ms);
+
+/* Whether the present `expect ... for` must be judged to its end before this fault ends. */
+bool play_outlasts_check(const struct play *play, const struct ending *ending);
 
 /* Judges the expectation if there is something new to judge, or tries the get. */
 void play_look(struct play *play);

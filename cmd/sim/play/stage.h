@@ -97,9 +97,9 @@ struct stage_ops {
      * reading_take_output(). NULL if the place lacks that ability. */
     bool (*command)(struct stage *stage, struct reading *reading);
 
-    /* How many publications at running nodes are not done yet. In virtual time, those at a node
-     * that waits for a slow disk count only if with_disks. */
-    size_t (*waiting)(struct stage *stage, bool with_disks);
+    /* How many publications are not done yet at those of nodes that run. In virtual time, those at
+     * a node that waits for a slow disk count only if with_disks. */
+    size_t (*waiting)(struct stage *stage, struct node_set nodes, bool with_disks);
 
     /* Sets what the link does in this direction from now on; NULL: nothing passes. */
     bool (*set_link)(struct stage *stage, unsigned from, unsigned to,

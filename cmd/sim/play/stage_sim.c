@@ -207,13 +207,14 @@ static bool sim_read_values(struct stage *stage, struct reading *reading)
     return sim_goes_on(sim);
 }
 
-static size_t sim_waiting(struct stage *stage, bool with_disks)
+static size_t sim_waiting(struct stage *stage, struct node_set nodes, bool with_disks)
 {
     struct sim *sim = sim_of(stage);
     size_t waiting = 0;
 
     for (unsigned i = 0; i < sim->node_count; i++)
-        if (sim->is_up[i] && world_state(sim->world, sim->numbers[i]) == WORLD_UP &&
+        if (node_set_has(&nodes, i) && sim->is_up[i] &&
+            world_state(sim->world, sim->numbers[i]) == WORLD_UP &&
             (with_disks || !virtual_network_is_held(world_network(sim->world), sim->numbers[i])))
             waiting += world_asked(sim->world, sim->numbers[i]) +
                        (sim->program ? world_gossip(sim->world, sim->numbers[i])->waiting : 0);

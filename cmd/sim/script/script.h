@@ -113,6 +113,7 @@ enum trait {
     TRAIT_WIRES = 1 << 13,     /* It changes the wiring (wiring.h). */
     TRAIT_SEPARATES = 1 << 14, /* It keeps nodes apart, so its end counts as a heal. */
     TRAIT_ERRAND = 1 << 22,    /* If a node refuses one of its turns, that is left out. */
+    TRAIT_PATIENT = 1 << 25,   /* Without a time, it waits for the earlier writes of its nodes. */
 
     /* Of expectations. */
     TRAIT_FINAL = 1 << 15,     /* Waiting cannot make it true, so it takes no `within`. */
@@ -340,6 +341,7 @@ struct statement {
     bool is_negated;
     bool is_within;
     uint64_t within_ms;
+    uint64_t stays_ms;         /* It must stay true for this long; 0: one moment is enough. */
     struct script_dot dots[2]; /* seq 0: not given. */
     struct script_dot *clock;
     size_t clock_count;

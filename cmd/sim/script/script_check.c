@@ -69,8 +69,8 @@ static bool check_time(struct check *check, const struct statement *statement)
                     units_write_seconds(check->latest_ms).text);
     if (end_of(statement, check->latest_ms) > check->end_ms)
         check->end_ms = end_of(statement, check->latest_ms);
-    if (statement->is_within)
-        check->latest_ms += statement->within_ms;
+    check->earliest_ms += statement->stays_ms;
+    check->latest_ms += statement->within_ms + statement->stays_ms;
     if (!ends_in_time(check, statement))
         return fail(check, statement->line,
                     "found a script that may take longer, expected at most "

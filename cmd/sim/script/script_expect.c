@@ -105,10 +105,11 @@ static void read_among(struct reader *reader, struct statement *statement)
 {
     const struct token *token = reader_peek(reader);
 
-    if (token->kind == TOKEN_END || token_is_word(token, "within"))
+    if (token_is_word(token, "within") ||
+        (reader_is_at_end(reader) && !reader_names_node(reader, token)))
         return;
     if (!token_is_word(token, "*") && !reader_names_node(reader, token))
-        reader_refuse(reader, token, "within, a node, or the end of the line");
+        reader_refuse(reader, token, "within, for, a node, or the end of the line");
     reader_need_subject(reader, statement);
 }
 
@@ -192,10 +193,13 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
     statement->expectation = (enum expectation)found;
     reader_read_row(reader, &expectation_rows[found], statement);
     token = reader_peek(reader);
-    if (!reader_take_word(reader, "within"))
-        return;
-    if (statement_has(statement, TRAIT_FINAL))
-        reader_refuse(reader, token, "the end of the line: what was seen once does not go away");
-    statement->is_within = true;
-    statement->within_ms = reader_need_time(reader, "within how long", 1, SCRIPT_TIME_MAX);
+    if (reader_take_word(reader, "within")) {
+        if (statement_has(statement, TRAIT_FINAL))
+            reader_refuse(reader, token,
+                          "the end of the line: what was seen once does not go away");
+        statement->is_within = true;
+        statement->within_ms = reader_need_time(reader, "within how long", 1, SCRIPT_TIME_MAX);
+    }
+    if (reader_take_word(reader, "for"))
+        statement->stays_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
 }
