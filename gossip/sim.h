@@ -62,6 +62,8 @@ int gossip_sim_open(uint64_t seed, const struct gossip_sim_program *program,
  *     power-loss any 1 torn for 5s
  *     expect output * "sum" "17" within 60s
  *
+ * The expectation waits for the node that has lost power, because it is back within those 60 s.
+ *
  * The first call begins with `nodes`, and only it may have settings and `clone`. A time alone in
  * the last line just passes. Repeated statements and faults with `for` go on in later calls. All
  * calls together may have 10,000 statements and 1 MiB, and last 400 days. Returns how many checks
@@ -91,6 +93,11 @@ int gossip_sim_finish(struct gossip_sim *sim, const char *out);
 /* The last error; or the failed checks, with what was seen, and the seed. Empty if all is well.
  * Lent until the next call. */
 const char *gossip_sim_explain(const struct gossip_sim *sim);
+
+/* Lines that say why checks may have passed too easily: the nodes that they have left out, and the
+ * warnings of `lab run`. Print them after gossip_sim_finish(). Empty if there are none. Lent until
+ * the next call. */
+const char *gossip_sim_warnings(struct gossip_sim *sim);
 
 /* Ends the processes that still run, and frees all. NULL is allowed. */
 void gossip_sim_close(struct gossip_sim *sim);

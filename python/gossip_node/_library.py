@@ -158,6 +158,7 @@ SIM: Functions = {
     "sim_do": (SLOW, c_int, c_void_p, c_char_p),
     "sim_explain": (QUICK, c_char_p, c_void_p),
     "sim_finish": (SLOW, c_int, c_void_p, c_char_p),
+    "sim_warnings": (QUICK, c_char_p, c_void_p),
     "sim_is_disk_broken": (QUICK, c_bool, POINTER(gossip_sim_machine)),
     "sim_open": (SLOW, c_int, c_uint64, POINTER(gossip_sim_program), _RET),
     "sim_wake": (QUICK, None, POINTER(gossip_sim_machine), c_uint32),

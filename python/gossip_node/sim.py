@@ -21,6 +21,7 @@ from ._errors import BY_CODE, Closed, Error, Invalid, Locked, Stopped, advise
 from ._machine import Machine, Process
 from ._options import Path
 from ._server import encode_path
+from ._system import logger
 
 __all__ = ["Machine", "Sim"]
 
@@ -113,9 +114,12 @@ class Sim:
 
     def finish(self, out: Path | None = None) -> None:
         """Ends the run with the checks that every run has, and raises as do() does. Writes results
-        for `gossip lab report` into the directory out, also after a failure."""
+        for `gossip lab report` into the directory out, also after a failure. Logs the lab's
+        warnings, and the nodes that checks have left out."""
         if self._has_played:
             self._play(c.sim().sim_finish, None if out is None else encode_path(out))
+            for line in c.sim().sim_warnings(self._sim).decode().splitlines():
+                logger.warning("seed %d: %s", self.seed, line)
         if self._unused:
             raise AssertionError(f"no node has run {self._unused.pop()!r}; call program() before "
                                  "the do() that starts nodes, and let time pass")

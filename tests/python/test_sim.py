@@ -61,6 +61,24 @@ def test_a_right_program_passes_and_a_wrong_one_fails(seed):
         play(seed, ledger(is_exactly_once=False))
 
 
+@pytest.mark.parametrize("restart", ["at +1s kill n3 for 10s", "at +1s kill n3\nstart n3"])
+def test_a_check_sees_what_a_program_does_after_its_restart(restart):
+    lines = f'nodes 3\nat 5s run n1 "17"\n{restart}\nexpect output * "sum" "17" within 20s'
+    play(1, ledger(), lines)
+    with pytest.raises(AssertionError, match='n3 prints "34"'):
+        play(1, ledger(is_exactly_once=False), lines)
+
+
+@pytest.mark.parametrize("seed", range(1, 6))
+def test_a_kill_waits_for_the_write_of_a_command(seed):
+    play(seed, ledger(), 'nodes 3\nrun n1 "17"\nkill n1\nstart n1\nexpect output * "sum" "17" within 20s')
+
+
+def test_checks_that_pass_too_easily_are_logged(caplog):
+    play(1, ledger(), "nodes 2\nat 5s kill n2\nexpect not events * 1 within 9s")
+    assert "left out n2" in caplog.text and "held at once" in caplog.text
+
+
 def test_a_seed_repeats():
     logs = [], [], []
     for seed, log in zip([1, 1, 2], logs):

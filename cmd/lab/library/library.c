@@ -28,6 +28,7 @@ struct gossip_sim {
     bool is_finished;
     bool is_playing; /* So a call can only come from the program. */
     struct text explanation;
+    struct text warnings;
 };
 
 static atomic_flag is_open = ATOMIC_FLAG_INIT;
@@ -214,6 +215,17 @@ const char *gossip_sim_explain(const struct gossip_sim *sim)
     return room_text(&sim->explanation);
 }
 
+const char *gossip_sim_warnings(struct gossip_sim *sim)
+{
+    struct omissions omissions = sim->run.journal.omissions;
+
+    /* A test may check these in its own code. */
+    omissions.counts[OMISSION_UNCHECKED_WRITE] = omissions.counts[OMISSION_UNCHECKED_CHANGE] = 0;
+    text_clear(&sim->warnings);
+    omissions_print(&omissions, &sim->warnings);
+    return room_text(&sim->warnings);
+}
+
 void gossip_sim_close(struct gossip_sim *sim)
 {
     if (!sim)
@@ -225,6 +237,7 @@ void gossip_sim_close(struct gossip_sim *sim)
     }
     script_clear(&sim->script);
     text_clear(&sim->explanation);
+    text_clear(&sim->warnings);
     free(sim);
     atomic_flag_clear(&is_open);
 }
