@@ -153,11 +153,9 @@ bool members_next_admitted(const struct subject *subject, const uint8_t key[GOSS
     struct gossip_signed record;
 
     while (gossip_signed(subject->gossip, (*index)++, &record) == GOSSIP_OK) {
-        struct wire_arena arena;
         struct certificate certificate;
 
-        if (!certificate_read(gossip_crypto_sodium(), &arena, record.bytes, record.size,
-                              &certificate) ||
+        if (!certificate_read(gossip_crypto_sodium(), record.bytes, record.size, &certificate) ||
             !certificate.has_issuer || memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
             gossip_standing(subject->gossip, certificate.key) != GOSSIP_STANDING_MEMBER)
             continue;

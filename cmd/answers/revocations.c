@@ -61,16 +61,15 @@ void revocations_describe(const struct subject *subject, const uint8_t *bytes, s
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct certificate certificate;
     struct eviction eviction;
-    struct wire_arena arena;
     struct renewal renewal;
 
-    if (eviction_read(crypto, &arena, bytes, size, &eviction)) {
+    if (eviction_read(crypto, bytes, size, &eviction)) {
         describe_eviction(subject, &eviction, ret_text);
     } else if (renewal_read(crypto, bytes, size, &renewal)) {
         add_signer(subject, NULL, renewal.generation - 1, ret_text);
         text_add(ret_text, " renews itself to the key ");
         text_add_hex(ret_text, renewal.key, KEY_SHOWN);
-    } else if (certificate_read(crypto, &arena, bytes, size, &certificate)) {
+    } else if (certificate_read(crypto, bytes, size, &certificate)) {
         add_signer(subject, certificate.has_issuer ? certificate.issuer : NULL,
                    certificate.generation, ret_text);
         text_add(ret_text, " admits ");

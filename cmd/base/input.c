@@ -70,7 +70,7 @@ enum exit_code input_read(const char *verb, const char *path, struct text *ret_d
 
 enum exit_code input_copy(const char *path, struct output *output)
 {
-    char block[65536];
+    char block[16384];
     int file = input_open(path);
     enum exit_code code = EXIT_OK;
     ssize_t count = -1;

@@ -38,7 +38,6 @@ static int take_owner(void *context, const struct gossip_record *record)
     const struct gossip_signed_record *signed_record = &record->as.signed_record;
     struct gossip_identity *identity = context;
     struct certificate certificate;
-    struct wire_arena arena;
 
     if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes &&
         record->as.meta.size == GOSSIP_KEY_SIZE) {
@@ -48,7 +47,7 @@ static int take_owner(void *context, const struct gossip_record *record)
             memcpy(identity->key, record->as.meta.bytes, GOSSIP_KEY_SIZE);
     }
     if (record->kind != GOSSIP_RECORD_SIGNED ||
-        !certificate_read(gossip_crypto_sodium(), &arena, signed_record->bytes, signed_record->size,
+        !certificate_read(gossip_crypto_sodium(), signed_record->bytes, signed_record->size,
                           &certificate) ||
         memcmp(certificate.key, identity->key, GOSSIP_KEY_SIZE) != 0)
         return 0;

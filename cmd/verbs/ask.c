@@ -156,7 +156,10 @@ static enum exit_code complain_of_silence(const struct ask *ask, const struct cl
         return EXIT_INPUT_OUTPUT;
     }
     if (client->timed_out) {
-        complain("the node on %s does not answer; %s", path, next);
+        if (ask->late)
+            complain("%s", ask->late);
+        else
+            complain("the node on %s does not answer; %s", path, next);
         return EXIT_TIMED_OUT;
     }
     complain("the node on %s ended in the middle of its answer%s; %s", path,
@@ -405,7 +408,8 @@ static enum exit_code ask_files(const struct ask *ask, struct files *files)
 
 #define LINK_SERVER "; if it is a program with libgossip, link libgossip-server instead"
 
-static void complain_of_no_socket(const struct directory *directory)
+/* Its paths would make the frame of its caller too large. */
+__attribute__((noinline)) static void complain_of_no_socket(const struct directory *directory)
 {
     struct file_path lock = directory_path(directory, DIRECTORY_STORE ".lock");
     const char *path = directory->path;

@@ -38,7 +38,8 @@ struct ask {
     int *status; /* Gets the HTTP status of a running node's answer; may be NULL. */
     /* For requests that change something: what to print if there is no answer. */
     const char *unsure;
-    int patience_ms; /* Timeout for the answer; 0: a minute. */
+    const char *late; /* Print this instead if the time is over; may be NULL. */
+    int patience_ms;  /* Timeout for the answer; 0: a minute. */
     /* If no node is running, return EXIT_NO_NODE without an error message. A missing directory is
      * an error: EXIT_CONFIGURATION. */
     bool quiet;

@@ -282,12 +282,13 @@ static void stay(struct dev *dev, bool json)
 
 static enum exit_code run(struct command_line *line)
 {
-    struct dev dev = {.count = NODES_DEFAULT};
+    static struct dev dev; /* It is too large for the stack. */
     enum exit_code code;
     enum exit_code ending;
     sigset_t signals;
     bool ended;
 
+    dev.count = NODES_DEFAULT;
     if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 1))
         return line->code;
     if (line->count > 0) {

@@ -308,10 +308,9 @@ static int find_revocations(struct source *source, const struct subject *subject
         const struct wire_bytes *record = &block.record;
         uint8_t id[GOSSIP_HASH_SIZE];
         struct certificate certificate;
-        struct wire_arena arena;
 
         if (block.kind == ARCHIVE_RECORD &&
-            certificate_read(crypto, &arena, record->data, record->size, &certificate)) {
+            certificate_read(crypto, record->data, record->size, &certificate)) {
             source->has_limited |= certificate.limit.is_set;
             source->is_by_unlimited |=
                 !certificate.limit.is_set &&

@@ -345,7 +345,7 @@ static enum exit_code report(const struct loading *loading, bool json)
 
 static enum exit_code run(struct command_line *line)
 {
-    struct loading loading = {0};
+    static struct loading loading; /* It is too large for the stack. */
     const char **names = loading.file.names;
     enum exit_code code;
 

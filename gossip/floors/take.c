@@ -58,7 +58,7 @@ static int take_proof(struct gossip_node *node, const struct page_item *item)
     struct proof proof;
     int error = GOSSIP_OK;
 
-    if (!proof_read(node->crypto, &node->arena, item->bytes, item->size, &proof))
+    if (!proof_read(node->crypto, item->bytes, item->size, &proof))
         return GOSSIP_ERR_FORGED;
     verdict = cuts_take_proof(node, &proof, &error);
     if (error < 0)

@@ -44,14 +44,13 @@ unsigned archive_next_pass(unsigned pass, size_t renewals)
 unsigned archive_pass(const struct gossip_crypto *crypto, const uint8_t *record, size_t size)
 {
     struct certificate certificate;
-    struct wire_arena arena;
     struct renewal renewal;
 
     if (renewal_read(crypto, record, size, &renewal))
         return renewal.generation;
     if (size == 0 || record[0] != GOSSIP_SIGNED_CERTIFICATE)
         return PASS_REST;
-    return certificate_read(crypto, &arena, record, size, &certificate) && certificate.has_issuer
+    return certificate_read(crypto, record, size, &certificate) && certificate.has_issuer
                ? PASS_ADMITTED
                : PASS_CERTIFICATES;
 }

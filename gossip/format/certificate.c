@@ -149,16 +149,17 @@ void certificate_make_limited(const struct gossip_crypto *crypto, const struct s
     *ret_certificate = certificate;
 }
 
-bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
-                      const uint8_t *bytes, size_t size, struct certificate *ret_certificate)
+bool certificate_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                      struct certificate *ret_certificate)
 {
+    struct record_arena arena;
     struct wire_certificate message;
     struct certificate certificate = {0};
 
     if (size <= 1 + GOSSIP_SIGNATURE_SIZE || size > CERTIFICATE_MAX ||
         bytes[0] != GOSSIP_SIGNED_CERTIFICATE)
         return false;
-    if (!wire_decode_certificate(arena, bytes + 1, size - 1 - GOSSIP_SIGNATURE_SIZE, &message))
+    if (!wire_decode_certificate(&arena, bytes + 1, size - 1 - GOSSIP_SIGNATURE_SIZE, &message))
         return false;
     if (!name_is_valid((const char *)message.name.data, message.name.size))
         return false;

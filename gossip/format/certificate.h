@@ -104,8 +104,8 @@ void certificate_make_limited(const struct gossip_crypto *crypto, const struct s
                               const struct write_limit *limit, struct certificate *ret_certificate);
 
 /* Reads a record. Does not check the signature. */
-bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
-                      const uint8_t *bytes, size_t size, struct certificate *ret_certificate);
+bool certificate_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                      struct certificate *ret_certificate);
 
 /* Whether certificate is signed by an allowed key, and its own key is fit for a member. Allowed are
  * the cluster's keys, and the key of a node that may admit others. Such a node's certificate is

@@ -13,7 +13,6 @@ static void make(const struct gossip_crypto *crypto, const struct signer *signer
                  struct eviction *ret_eviction)
 {
     uint8_t bytes[EVICTION_MAX] = {GOSSIP_SIGNED_EVICTION};
-    struct wire_arena arena;
     size_t size;
     bool is_read;
 
@@ -26,7 +25,7 @@ static void make(const struct gossip_crypto *crypto, const struct signer *signer
     assert(size > 0);
     size =
         record_sign(crypto, GOSSIP_DOMAIN_EVICTION, signer->cluster, bytes, size, signer->secret);
-    is_read = eviction_read(crypto, &arena, bytes, size, ret_eviction);
+    is_read = eviction_read(crypto, bytes, size, ret_eviction);
     assert(is_read);
 }
 
@@ -95,35 +94,35 @@ bool eviction_excludes(const struct eviction *eviction, const uint8_t cluster[GO
            (memcmp(eviction->key, cluster, GOSSIP_KEY_SIZE) == 0 && eviction_names(eviction, key));
 }
 
-bool eviction_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
-                   const uint8_t *bytes, size_t size, struct eviction *ret_eviction)
+bool eviction_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                   struct eviction *ret_eviction)
 {
+    struct record_arena arena;
     struct wire_eviction message;
-    struct eviction eviction = {0};
 
     if (size <= 1 + GOSSIP_SIGNATURE_SIZE || size > EVICTION_MAX ||
         bytes[0] != GOSSIP_SIGNED_EVICTION)
         return false;
-    if (!wire_decode_eviction(arena, bytes + 1, size - 1 - GOSSIP_SIGNATURE_SIZE, &message))
+    if (!wire_decode_eviction(&arena, bytes + 1, size - 1 - GOSSIP_SIGNATURE_SIZE, &message))
         return false;
-    memcpy(eviction.key, message.key, GOSSIP_KEY_SIZE);
-    eviction.last_count = message.last_count;
-    eviction.generation = message.generation;
+    memset(ret_eviction, 0, sizeof(*ret_eviction));
+    memcpy(ret_eviction->key, message.key, GOSSIP_KEY_SIZE);
+    ret_eviction->last_count = message.last_count;
+    ret_eviction->generation = message.generation;
     for (size_t i = 0; i < message.last_count; i++) {
-        memcpy(eviction.last[i].epoch, message.last[i].epoch, GOSSIP_EPOCH_SIZE);
-        eviction.last[i].seq = message.last[i].seq;
-        memcpy(eviction.last[i].hash, message.last[i].hash, GOSSIP_HASH_SIZE);
+        memcpy(ret_eviction->last[i].epoch, message.last[i].epoch, GOSSIP_EPOCH_SIZE);
+        ret_eviction->last[i].seq = message.last[i].seq;
+        memcpy(ret_eviction->last[i].hash, message.last[i].hash, GOSSIP_HASH_SIZE);
     }
-    memset(eviction.span[1], 0xff, GOSSIP_EPOCH_SIZE);
+    memset(ret_eviction->span[1], 0xff, GOSSIP_EPOCH_SIZE);
     if (message.span != NULL)
-        memcpy(eviction.span, message.span, sizeof(eviction.span));
-    eviction.has_issuer = message.issuer != NULL;
+        memcpy(ret_eviction->span, message.span, sizeof(ret_eviction->span));
+    ret_eviction->has_issuer = message.issuer != NULL;
     if (message.issuer != NULL)
-        memcpy(eviction.issuer, message.issuer, GOSSIP_KEY_SIZE);
-    memcpy(eviction.bytes, bytes, size);
-    eviction.size = size;
-    record_id(crypto, bytes, size, eviction.id);
-    *ret_eviction = eviction;
+        memcpy(ret_eviction->issuer, message.issuer, GOSSIP_KEY_SIZE);
+    memcpy(ret_eviction->bytes, bytes, size);
+    ret_eviction->size = size;
+    record_id(crypto, bytes, size, ret_eviction->id);
     return true;
 }
 

@@ -56,8 +56,8 @@ bool eviction_excludes(const struct eviction *eviction, const uint8_t cluster[GO
                        const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Reads a record. Does not check the signature. */
-bool eviction_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
-                   const uint8_t *bytes, size_t size, struct eviction *ret_eviction);
+bool eviction_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                   struct eviction *ret_eviction);
 
 /* Whether eviction is signed by an allowed key: the cluster's key, or the key of a node that may
  * evict. Such a node's certificate is issuer (else NULL), and the cluster's key itself must have

@@ -418,12 +418,11 @@ int gossip_cluster_from_text(const char *text, size_t size, struct gossip_cluste
 static bool certificate_follows(struct typed *typed, const char *word,
                                 struct certificate *ret_certificate)
 {
-    struct wire_arena arena;
     uint8_t bytes[CERTIFICATE_MAX];
     size_t size;
 
     return hex_follows(typed, word, bytes, sizeof(bytes), &size) &&
-           certificate_read(gossip_crypto_sodium(), &arena, bytes, size, ret_certificate);
+           certificate_read(gossip_crypto_sodium(), bytes, size, ret_certificate);
 }
 
 /* Takes the last entry out of previous if it is the seed of the first. */

@@ -7,19 +7,26 @@
 
 enum { ARENA_ALIGNMENT = _Alignof(struct wire_arena) };
 
+/* An arena of either size. */
+struct space {
+    uint8_t *memory;
+    size_t size;
+    struct wire_usage *usage;
+};
+
 static void *arena_alloc(void *context, size_t size)
 {
-    struct wire_arena *arena = context;
+    const struct space *space = context;
+    struct wire_usage *usage = space->usage;
+    size_t left = space->size - usage->used;
     size_t padding = -size % ARENA_ALIGNMENT;
     void *memory;
 
-    if (arena->allocations == GOSSIP_ARENA_ALLOCATIONS ||
-        size > sizeof(arena->memory) - arena->used ||
-        padding > sizeof(arena->memory) - arena->used - size)
+    if (usage->allocations == GOSSIP_ARENA_ALLOCATIONS || size > left || padding > left - size)
         return NULL;
-    memory = arena->memory + arena->used;
-    arena->used += size + padding;
-    arena->allocations++;
+    memory = space->memory + usage->used;
+    usage->used += size + padding;
+    usage->allocations++;
     return memory;
 }
 
@@ -30,16 +37,29 @@ static void arena_free(void *context, void *memory)
     (void)memory;
 }
 
-void *message_unpack(struct wire_arena *arena, const ProtobufCMessageDescriptor *message,
-                     const uint8_t *data, size_t size)
+static void *unpack(struct space space, const ProtobufCMessageDescriptor *message,
+                    const uint8_t *data, size_t size)
 {
-    ProtobufCAllocator allocator = {arena_alloc, arena_free, arena};
+    ProtobufCAllocator allocator = {arena_alloc, arena_free, &space};
 
-    arena->used = 0;
-    arena->allocations = 0;
+    *space.usage = (struct wire_usage){0};
     if (size == 0 || !canonical_check(message, data, size))
         return NULL;
     return protobuf_c_message_unpack(message, &allocator, size, data);
+}
+
+void *message_unpack(struct wire_arena *arena, const ProtobufCMessageDescriptor *message,
+                     const uint8_t *data, size_t size)
+{
+    return unpack((struct space){arena->memory, sizeof(arena->memory), &arena->usage}, message,
+                  data, size);
+}
+
+void *record_unpack(struct record_arena *arena, const ProtobufCMessageDescriptor *message,
+                    const uint8_t *data, size_t size)
+{
+    return unpack((struct space){arena->memory, sizeof(arena->memory), &arena->usage}, message,
+                  data, size);
 }
 
 size_t message_pack(const ProtobufCMessage *message, uint8_t *buffer, size_t capacity)

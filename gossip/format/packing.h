@@ -14,6 +14,8 @@ struct ProtobufCMessageDescriptor;
  * room. */
 void *message_unpack(struct wire_arena *arena, const struct ProtobufCMessageDescriptor *message,
                      const uint8_t *data, size_t size);
+void *record_unpack(struct record_arena *arena, const struct ProtobufCMessageDescriptor *message,
+                    const uint8_t *data, size_t size);
 
 /* Returns the size of the encoding; 0 if there is no room. */
 size_t message_pack(const struct ProtobufCMessage *message, uint8_t *buffer, size_t capacity);

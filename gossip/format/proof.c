@@ -113,15 +113,16 @@ static void take_branch(const struct wire_branch *message, struct proof_branch *
     memcpy(ret_branch->seal, message->seal, GOSSIP_SIGNATURE_SIZE);
 }
 
-bool proof_read(const struct gossip_crypto *crypto, struct wire_arena *arena, const uint8_t *bytes,
-                size_t size, struct proof *ret_proof)
+bool proof_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                struct proof *ret_proof)
 {
+    struct record_arena arena;
     struct wire_proof message;
     struct proof proof = {0};
 
     if (size <= 1 || size > PROOF_MAX || bytes[0] != GOSSIP_SIGNED_PROOF)
         return false;
-    if (!wire_decode_proof(arena, bytes + 1, size - 1, &message))
+    if (!wire_decode_proof(&arena, bytes + 1, size - 1, &message))
         return false;
     memcpy(proof.key, message.key, GOSSIP_KEY_SIZE);
     memcpy(proof.epoch, message.epoch, GOSSIP_EPOCH_SIZE);
@@ -200,14 +201,15 @@ void proof_half_make(const struct gossip_crypto *crypto, const struct chain_owne
     *ret_half = half;
 }
 
-bool proof_half_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
-                     const uint8_t *bytes, size_t size, struct proof_half *ret_half)
+bool proof_half_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                     struct proof_half *ret_half)
 {
+    struct record_arena arena;
     struct wire_proof_half message;
     struct proof_half half = {0};
 
     if (size <= 1 || size > PROOF_HALF_MAX || bytes[0] != PROOF_HALF_TYPE ||
-        !wire_decode_proof_half(arena, bytes + 1, size - 1, &message))
+        !wire_decode_proof_half(&arena, bytes + 1, size - 1, &message))
         return false;
     memcpy(half.key, message.key, GOSSIP_KEY_SIZE);
     memcpy(half.epoch, message.epoch, GOSSIP_EPOCH_SIZE);

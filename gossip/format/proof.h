@@ -53,8 +53,8 @@ void proof_make(const struct gossip_crypto *crypto, const struct chain_owner *ow
                 struct proof *ret_proof);
 
 /* Reads a record and checks its form, but neither hashes nor seals. */
-bool proof_read(const struct gossip_crypto *crypto, struct wire_arena *arena, const uint8_t *bytes,
-                size_t size, struct proof *ret_proof);
+bool proof_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                struct proof *ret_proof);
 
 /* Whether a proof that has been read or made is true. *ret_cut is then the seq from which on the
  * author's events do not count. Does not check whether the author is a member. */
@@ -79,8 +79,8 @@ void proof_half_make(const struct gossip_crypto *crypto, const struct chain_owne
                      uint64_t seq, const struct proof_branch *branch, struct proof_half *ret_half);
 
 /* Reads half a proof and checks its form, but neither hashes nor the seal. */
-bool proof_half_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
-                     const uint8_t *bytes, size_t size, struct proof_half *ret_half);
+bool proof_half_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
+                     struct proof_half *ret_half);
 
 /* Whether the author has sealed the branch. *ret_hash is then the hash at seq. */
 bool proof_half_verify(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],

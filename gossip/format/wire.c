@@ -684,11 +684,11 @@ size_t wire_encode_tree(const struct wire_tree *tree, uint8_t *buffer, size_t ca
     return message_pack(&message.base, buffer, capacity);
 }
 
-bool wire_decode_certificate(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_certificate(struct record_arena *arena, const uint8_t *data, size_t size,
                              struct wire_certificate *ret_certificate)
 {
     const Gossip__Wire__Certificate *message =
-        message_unpack(arena, &gossip__wire__certificate__descriptor, data, size);
+        record_unpack(arena, &gossip__wire__certificate__descriptor, data, size);
     struct wire_certificate certificate;
 
     if (message == NULL)
@@ -728,11 +728,11 @@ size_t wire_encode_certificate(const struct wire_certificate *certificate, uint8
     return message_pack(&message.base, buffer, capacity);
 }
 
-bool wire_decode_eviction(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_eviction(struct record_arena *arena, const uint8_t *data, size_t size,
                           struct wire_eviction *ret_eviction)
 {
     const Gossip__Wire__Eviction *message =
-        message_unpack(arena, &gossip__wire__eviction__descriptor, data, size);
+        record_unpack(arena, &gossip__wire__eviction__descriptor, data, size);
     struct wire_eviction eviction;
 
     if (message == NULL || message->n_last > GOSSIP_EVICTION_EPOCHS_MAX)
@@ -791,11 +791,11 @@ static bool take_branch(const Gossip__Wire__Branch *message, struct wire_branch 
            take_fixed(&message->seal, GOSSIP_SIGNATURE_SIZE, &ret_branch->seal);
 }
 
-bool wire_decode_proof(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_proof(struct record_arena *arena, const uint8_t *data, size_t size,
                        struct wire_proof *ret_proof)
 {
     const Gossip__Wire__Proof *message =
-        message_unpack(arena, &gossip__wire__proof__descriptor, data, size);
+        record_unpack(arena, &gossip__wire__proof__descriptor, data, size);
     struct wire_proof proof;
 
     if (message == NULL)
@@ -834,11 +834,11 @@ size_t wire_encode_proof(const struct wire_proof *proof, uint8_t *buffer, size_t
     return message_pack(&message.base, buffer, capacity);
 }
 
-bool wire_decode_proof_half(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_proof_half(struct record_arena *arena, const uint8_t *data, size_t size,
                             struct wire_proof_half *ret_half)
 {
     const Gossip__Wire__ProofHalf *message =
-        message_unpack(arena, &gossip__wire__proof_half__descriptor, data, size);
+        record_unpack(arena, &gossip__wire__proof_half__descriptor, data, size);
     struct wire_proof_half half;
 
     if (message == NULL)

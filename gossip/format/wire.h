@@ -16,10 +16,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct wire_arena {
-    _Alignas(16) uint8_t memory[GOSSIP_ARENA_SIZE];
+struct wire_usage {
     size_t used;
     unsigned allocations;
+};
+
+/* Has room for any message, and is too large for the stack. */
+struct wire_arena {
+    _Alignas(16) uint8_t memory[GOSSIP_ARENA_SIZE];
+    struct wire_usage usage;
+};
+
+/* Has room for any valid signed record, and fits on the stack. An eviction with the most epochs
+ * needs the most. */
+struct record_arena {
+    _Alignas(16) uint8_t memory[12288];
+    struct wire_usage usage;
 };
 
 enum {
@@ -233,13 +245,13 @@ bool wire_decode_spread(struct wire_arena *arena, const uint8_t *data, size_t si
                         struct wire_spread *ret_spread);
 bool wire_decode_tree(struct wire_arena *arena, const uint8_t *data, size_t size,
                       struct wire_tree *ret_tree);
-bool wire_decode_certificate(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_certificate(struct record_arena *arena, const uint8_t *data, size_t size,
                              struct wire_certificate *ret_certificate);
-bool wire_decode_eviction(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_eviction(struct record_arena *arena, const uint8_t *data, size_t size,
                           struct wire_eviction *ret_eviction);
-bool wire_decode_proof(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_proof(struct record_arena *arena, const uint8_t *data, size_t size,
                        struct wire_proof *ret_proof);
-bool wire_decode_proof_half(struct wire_arena *arena, const uint8_t *data, size_t size,
+bool wire_decode_proof_half(struct record_arena *arena, const uint8_t *data, size_t size,
                             struct wire_proof_half *ret_half);
 
 /* Each writes one message to buffer[capacity]. Returns the size; 0 if the message does not fit. The

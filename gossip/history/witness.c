@@ -84,7 +84,6 @@ bool witness_is_in(const struct gossip_meta_record *meta)
 
 int witness_load(struct gossip_node *node, const struct gossip_meta_record *meta)
 {
-    struct wire_arena arena;
     struct proof_half half;
 
     if (!witness_is_in(meta))
@@ -97,7 +96,7 @@ int witness_load(struct gossip_node *node, const struct gossip_meta_record *meta
         if (strcmp(meta->name, name) != 0)
             continue;
         /* Ignore a witness that does not follow the last stored event: it is out of date. */
-        if (!proof_half_read(node->crypto, &arena, meta->bytes, meta->size, &half) ||
+        if (!proof_half_read(node->crypto, meta->bytes, meta->size, &half) ||
             half.seq != author->stored.have + 1 ||
             memcmp(half.branch.previous, author->stored.head_hash, GOSSIP_HASH_SIZE) != 0)
             return GOSSIP_OK;

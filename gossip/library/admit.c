@@ -40,9 +40,8 @@ static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
 {
     struct wire_hello own = {0};
     const struct keyring_entry *entry = door_show(node, door_newest(node), &own);
-    struct wire_arena arena;
-    bool is_read = certificate_read(node->crypto, &arena, own.certificate.data,
-                                    own.certificate.size, &grant->issuer);
+    bool is_read =
+        certificate_read(node->crypto, own.certificate.data, own.certificate.size, &grant->issuer);
 
     assert(is_read);
     memcpy(grant->gate, entry->secret, sizeof(grant->gate));

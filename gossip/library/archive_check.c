@@ -16,7 +16,6 @@ struct checking {
     struct keyring keyring;
     struct records records; /* The records read so far. */
     struct authors authors; /* The tail of each is where its chain stands. */
-    struct wire_arena arena;
     struct gossip_archive_floor floor;
     struct writer contexts; /* Of the floor's authors, until all of these are known. */
     size_t *noted;          /* By some bits of an entry: where it may stand in contexts already. */
@@ -48,8 +47,7 @@ static bool certificate_fits(struct checking *checking, const struct wire_bytes 
     struct certificate issuer;
     bool has_issuer = false;
 
-    if (!certificate_read(checking->crypto, &checking->arena, bytes->data, bytes->size,
-                          &certificate))
+    if (!certificate_read(checking->crypto, bytes->data, bytes->size, &certificate))
         return false;
     if (certificate.has_issuer)
         has_issuer = find_certificate(checking, certificate.issuer, GOSSIP_RIGHT_ADMIT, &issuer);
@@ -63,7 +61,7 @@ static bool eviction_fits(struct checking *checking, const struct wire_bytes *by
     struct certificate issuer;
     bool has_issuer = false;
 
-    if (!eviction_read(checking->crypto, &checking->arena, bytes->data, bytes->size, &eviction))
+    if (!eviction_read(checking->crypto, bytes->data, bytes->size, &eviction))
         return false;
     if (eviction.has_issuer)
         has_issuer = find_certificate(checking, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
@@ -76,7 +74,7 @@ static bool proof_fits(struct checking *checking, const struct wire_bytes *bytes
     struct proof proof;
     uint64_t cut;
 
-    return proof_read(checking->crypto, &checking->arena, bytes->data, bytes->size, &proof) &&
+    return proof_read(checking->crypto, bytes->data, bytes->size, &proof) &&
            proof_verify(checking->crypto, checking->cluster, &proof, &cut);
 }
 
@@ -190,8 +188,7 @@ static bool witness_vouches(struct checking *checking, const struct chain_owner 
     struct proof_half half;
     uint8_t hash[GOSSIP_HASH_SIZE];
 
-    return proof_half_read(checking->crypto, &checking->arena, witness->data, witness->size,
-                           &half) &&
+    return proof_half_read(checking->crypto, witness->data, witness->size, &half) &&
            proof_half_verify(checking->crypto, checking->cluster, &half, hash) &&
            proof_half_follows(&half, owner, chain);
 }

@@ -437,10 +437,9 @@ int gossip_proof_check(const uint8_t cluster[GOSSIP_KEY_SIZE], const uint8_t *by
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct gossip_proof shown = {0};
-    struct wire_arena arena;
     struct proof proof;
 
-    if (!proof_read(crypto, &arena, bytes, size, &proof))
+    if (!proof_read(crypto, bytes, size, &proof))
         return GOSSIP_ERR_INVALID;
     if (!proof_verify(crypto, cluster, &proof, &shown.cut))
         return GOSSIP_ERR_FORGED;

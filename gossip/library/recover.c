@@ -94,13 +94,12 @@ static int take_witness(struct recovery *recovery, const struct gossip_meta_reco
     size_t count = recovery->witness_count;
     struct proof_half *witnesses =
         realloc(recovery->witnesses, (count + 1) * sizeof(*recovery->witnesses));
-    struct wire_arena arena;
 
     if (witnesses == NULL)
         return GOSSIP_ERR_NOMEM;
     recovery->witnesses = witnesses;
-    recovery->witness_count += proof_half_read(recovery->gossip->options.crypto, &arena,
-                                               meta->bytes, meta->size, &witnesses[count]);
+    recovery->witness_count += proof_half_read(recovery->gossip->options.crypto, meta->bytes,
+                                               meta->size, &witnesses[count]);
     return GOSSIP_OK;
 }
 

@@ -372,7 +372,7 @@ static void check_certificate(struct verification *verification, const struct go
     struct certificate issuer;
     bool has_issuer = false;
 
-    if (!certificate_read(node->crypto, &node->arena, record->bytes, record->size, &certificate)) {
+    if (!certificate_read(node->crypto, record->bytes, record->size, &certificate)) {
         fault(verification, "record %02x%02x...: not a certificate", record->id[0], record->id[1]);
         return;
     }
@@ -397,7 +397,7 @@ static void check_eviction(struct verification *verification, const struct gossi
     struct certificate issuer;
     bool has_issuer = false;
 
-    if (!eviction_read(node->crypto, &node->arena, record->bytes, record->size, &eviction)) {
+    if (!eviction_read(node->crypto, record->bytes, record->size, &eviction)) {
         fault(verification, "record %02x%02x...: not an eviction", record->id[0], record->id[1]);
         return;
     }
@@ -425,7 +425,7 @@ static void check_proof(struct verification *verification, const struct gossip_s
     uint64_t cut;
     uint32_t number;
 
-    if (!proof_read(node->crypto, &node->arena, record->bytes, record->size, &proof)) {
+    if (!proof_read(node->crypto, record->bytes, record->size, &proof)) {
         fault(verification, "record %02x%02x...: not a proof", record->id[0], record->id[1]);
         return;
     }

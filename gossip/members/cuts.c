@@ -413,13 +413,12 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
                                        int *ret_error)
 {
     const struct signed_record *record;
-    struct wire_arena arena; /* Not node->arena, because bytes may lie in it. */
     struct eviction eviction;
     struct certificate issuer;
     bool has_issuer = false;
     bool is_removal;
 
-    if (!eviction_read(node->crypto, &arena, bytes.data, bytes.size, &eviction))
+    if (!eviction_read(node->crypto, bytes.data, bytes.size, &eviction))
         return GOSSIP_DATAGRAM_MALFORMED;
     if (records_find(&node->records, eviction.id) != NULL)
         return GOSSIP_DATAGRAM_DUPLICATE;
@@ -545,8 +544,7 @@ int cuts_load_proof(struct gossip_node *node, const struct gossip_signed_record 
     uint32_t number;
     uint64_t cut;
 
-    if (!proof_read(node->crypto, &node->arena, signed_record->bytes, signed_record->size,
-                    &proof) ||
+    if (!proof_read(node->crypto, signed_record->bytes, signed_record->size, &proof) ||
         memcmp(proof.id, signed_record->id, GOSSIP_HASH_SIZE) != 0 ||
         !proof_verify(node->crypto, node->identity->cluster, &proof, &cut))
         return GOSSIP_ERR_DAMAGED;
@@ -566,8 +564,7 @@ int cuts_load_eviction(struct gossip_node *node, const struct gossip_signed_reco
     const struct signed_record *record;
     struct eviction eviction;
 
-    if (!eviction_read(node->crypto, &node->arena, signed_record->bytes, signed_record->size,
-                       &eviction) ||
+    if (!eviction_read(node->crypto, signed_record->bytes, signed_record->size, &eviction) ||
         memcmp(eviction.id, signed_record->id, GOSSIP_HASH_SIZE) != 0 ||
         records_find(&node->records, eviction.id) != NULL)
         return GOSSIP_ERR_DAMAGED;

@@ -161,20 +161,18 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
                                   struct wire_bytes issuer_bytes, uint32_t *ret_peer,
                                   int *ret_error)
 {
-    struct wire_arena arena; /* Not node->arena, because bytes may lie in it. */
     struct certificate certificate;
     struct certificate issuer;
     bool has_issuer = false;
 
-    if (!certificate_read(node->crypto, &arena, bytes.data, bytes.size, &certificate))
+    if (!certificate_read(node->crypto, bytes.data, bytes.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
     if (records_find(&node->records, certificate.id) == NULL) {
         if (!has_room_for(node, certificate.key))
             return GOSSIP_DATAGRAM_NO_ROOM;
         if (certificate.has_issuer) {
             if (issuer_bytes.data != NULL) {
-                if (!certificate_read(node->crypto, &arena, issuer_bytes.data, issuer_bytes.size,
-                                      &issuer))
+                if (!certificate_read(node->crypto, issuer_bytes.data, issuer_bytes.size, &issuer))
                     return GOSSIP_DATAGRAM_MALFORMED;
                 has_issuer = true;
             } else {

@@ -190,23 +190,20 @@ const uint8_t *records_hash(struct records *records, const struct gossip_crypto 
 bool record_certificate(const struct gossip_crypto *crypto, const struct signed_record *record,
                         struct certificate *ret_certificate)
 {
-    struct wire_arena arena;
 
-    return certificate_read(crypto, &arena, record->bytes, record->size, ret_certificate);
+    return certificate_read(crypto, record->bytes, record->size, ret_certificate);
 }
 
 bool record_eviction(const struct gossip_crypto *crypto, const struct signed_record *record,
                      struct eviction *ret_eviction)
 {
-    struct wire_arena arena;
 
-    return eviction_read(crypto, &arena, record->bytes, record->size, ret_eviction);
+    return eviction_read(crypto, record->bytes, record->size, ret_eviction);
 }
 
 bool record_proof(const struct gossip_crypto *crypto, const struct signed_record *record,
                   struct proof *ret_proof)
 {
-    struct wire_arena arena;
 
-    return proof_read(crypto, &arena, record->bytes, record->size, ret_proof);
+    return proof_read(crypto, record->bytes, record->size, ret_proof);
 }

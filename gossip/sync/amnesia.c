@@ -1,6 +1,7 @@
 #include "gossip/sync/amnesia.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/least.h"
@@ -360,17 +361,17 @@ bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_
     return true;
 }
 
-enum gossip_verdict amnesia_receive_boot(struct gossip_node *node, uint32_t peer,
-                                         struct wire_bytes boot, int *ret_error)
+static enum gossip_verdict judge_boot(struct gossip_node *node, uint32_t peer,
+                                      struct wire_bytes boot, struct wire_arena *arena,
+                                      int *ret_error)
 {
-    struct wire_arena arena; /* boot may point into the node's own arena. */
     struct greeting greeting = {.signature = boot.data + 1,
                                 .body = boot.data + 1 + GOSSIP_SIGNATURE_SIZE,
                                 .body_size = boot.size - 1 - GOSSIP_SIGNATURE_SIZE};
     enum datagram_kind kind = boot.data[0];
 
     if ((kind != DATAGRAM_HELLO && kind != DATAGRAM_WELCOME) ||
-        !wire_decode_hello(&arena, greeting.body, greeting.body_size, &greeting.message))
+        !wire_decode_hello(arena, greeting.body, greeting.body_size, &greeting.message))
         return GOSSIP_DATAGRAM_MALFORMED;
     if (!greeting_verify(node->crypto, node->identity->cluster, kind, &greeting,
                          node->identity->key, node->peers.items[peer]->certificate.node))
@@ -385,6 +386,21 @@ enum gossip_verdict amnesia_receive_boot(struct gossip_node *node, uint32_t peer
     if (*ret_error >= 0 && !node->amnesia.is_minted)
         *ret_error = amnesia_found(node, GOSSIP_EVIDENCE_BOOT);
     return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+enum gossip_verdict amnesia_receive_boot(struct gossip_node *node, uint32_t peer,
+                                         struct wire_bytes boot, int *ret_error)
+{
+    /* boot may point into the node's own arena. */
+    struct wire_arena *arena = malloc(sizeof(*arena));
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_ACCEPTED;
+
+    if (arena == NULL)
+        *ret_error = GOSSIP_ERR_NOMEM;
+    else
+        verdict = judge_boot(node, peer, boot, arena, ret_error);
+    free(arena);
+    return verdict;
 }
 
 void amnesia_freed(struct gossip_node *node)

@@ -117,11 +117,10 @@ static bool is_outdated(const struct gossip_node *node, const struct certificate
 {
     uint32_t current = keyring_generation(&node->keyring);
     struct certificate root = *certificate;
-    struct wire_arena arena;
 
     if (current == 0 ||
-        (certificate->has_issuer && !certificate_read(node->crypto, &arena, message->issuer.data,
-                                                      message->issuer.size, &root)))
+        (certificate->has_issuer &&
+         !certificate_read(node->crypto, message->issuer.data, message->issuer.size, &root)))
         return false;
     return root.generation < current && records_find(&node->records, root.id) == NULL;
 }
@@ -138,10 +137,9 @@ static bool is_genuine(const struct gossip_node *node, const struct certificate 
                        const struct wire_hello *message)
 {
     struct certificate issuer;
-    struct wire_arena arena;
 
-    if (certificate->has_issuer && !certificate_read(node->crypto, &arena, message->issuer.data,
-                                                     message->issuer.size, &issuer))
+    if (certificate->has_issuer &&
+        !certificate_read(node->crypto, message->issuer.data, message->issuer.size, &issuer))
         return false;
     return certificate_verify(node->crypto, &node->keyring, certificate,
                               certificate->has_issuer ? &issuer : NULL);

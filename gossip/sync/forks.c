@@ -183,12 +183,11 @@ enum gossip_verdict forks_take_half(struct gossip_node *node, uint32_t peer,
                                     struct wire_bytes bytes, int *ret_error)
 {
     struct proof_half half;
-    struct wire_arena arena; /* bytes may point into the node's own arena. */
     struct inquiry *inquiry;
     uint8_t id[GOSSIP_ID_SIZE];
     uint32_t number;
 
-    if (!proof_half_read(node->crypto, &arena, bytes.data, bytes.size, &half))
+    if (!proof_half_read(node->crypto, bytes.data, bytes.size, &half))
         return GOSSIP_DATAGRAM_MALFORMED;
     author_id(node->crypto, half.key, half.epoch, id);
     number = authors_find(&node->authors, id);

@@ -392,13 +392,12 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
                                          const struct greeting *greeting,
                                          const struct keyring_entry *entry, int *ret_error)
 {
-    struct wire_arena arena;
     struct certificate certificate;
     enum gossip_verdict verdict;
     struct target *target;
     uint32_t peer;
 
-    if (!certificate_read(node->crypto, &arena, greeting->message.certificate.data,
+    if (!certificate_read(node->crypto, greeting->message.certificate.data,
                           greeting->message.certificate.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
     verdict = screen_hello(node, certificate.key, &greeting->message, ret_error);
@@ -478,7 +477,6 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
 {
     struct target *target = NULL;
     struct sent_hello *hello = hello_by_nonce(node, greeting->message.echo, &target);
-    struct wire_arena arena;
     struct certificate certificate;
     enum gossip_verdict verdict;
     struct peer *peer;
@@ -488,7 +486,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
      * welcome and sent it on from another address, which we must not take for the peer's. */
     if (hello == NULL || !address_equal(&target->address, &datagram->address))
         return GOSSIP_DATAGRAM_UNASKED;
-    if (!certificate_read(node->crypto, &arena, greeting->message.certificate.data,
+    if (!certificate_read(node->crypto, greeting->message.certificate.data,
                           greeting->message.certificate.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
     if (members_is_self(node, certificate.key) && greeting->message.boot_id == node->boot.id)

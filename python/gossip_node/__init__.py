@@ -18,7 +18,7 @@ from ._errors import (Away, Busy, Child, Cloned, Closed, Damaged, Error, Evicted
 from ._options import Options
 from ._plain import Node, Steps, View, connect
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 __all__ = [
     "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "View", "connect",
     "Away", "Busy", "Child", "Cloned", "Closed", "Damaged", "Error", "Evicted", "Exists", "Foreign",

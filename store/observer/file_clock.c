@@ -22,7 +22,6 @@ struct members {
     struct named_author *authors;
     size_t count;
     size_t capacity;
-    struct wire_arena arena; /* For reading certificates. */
 };
 
 static int add_author(struct members *members, const struct gossip_author_record *record)
@@ -46,8 +45,7 @@ static void add_name(struct members *members, const struct gossip_signed_record 
     struct certificate certificate;
 
     if (record->type != GOSSIP_SIGNED_CERTIFICATE || record->bytes == NULL ||
-        !certificate_read(gossip_crypto_sodium(), &members->arena, record->bytes, record->size,
-                          &certificate))
+        !certificate_read(gossip_crypto_sodium(), record->bytes, record->size, &certificate))
         return;
     for (size_t i = 0; i < members->count; i++) {
         struct named_author *author = &members->authors[i];

@@ -33,3 +33,9 @@ programs = {
   'plan': {},
   'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false},
 }
+
+# Campaigns reach the deepest calls of a node, such as those for forks, evictions and floors.
+if not is_sanitized
+  test('small_stack', find_program('sh'), suite: 'campaign', timeout: 300, args: ['-c',
+    'exec env -i sh -c \'ulimit -s 128 && "$0" --retention 1 25 && "$0" --joint 1 8\' "$0"', simulate])
+endif

@@ -17,7 +17,7 @@ programs = {
   'http': {},
   'http_reader': {'joined': 'command'},
   'json_writer': {'joined': 'command'},
-  'server': {'with': [gossip_server_public, threads]},
+  'server': {'with': [gossip_server_public, threads], 'c_args': '-DSTACK_KIB=' + (is_sanitized ? '1024' : '112')},
   'server_guards': {'wrap': ['gossip_system_time'], 'suites': ['processes']},
   'live': {'wrap': allocations},
   'log': {},

@@ -245,6 +245,27 @@ static void test_invite_and_evict(void **state)
     gossip_server_close(a);
 }
 
+static void *run_servers(void *state)
+{
+    joined = 0;
+    test_invite_and_evict(state);
+    return NULL;
+}
+
+/* The guard is larger than any frame, so an overflow ends the test. */
+static void test_small_stack(void **state)
+{
+    pthread_attr_t how;
+    pthread_t thread;
+
+    assert_int_equal(pthread_attr_init(&how), 0);
+    assert_int_equal(pthread_attr_setstacksize(&how, (size_t)STACK_KIB * 1024), 0);
+    assert_int_equal(pthread_attr_setguardsize(&how, 1 << 20), 0);
+    assert_int_equal(pthread_create(&thread, &how, run_servers, state), 0);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    pthread_attr_destroy(&how);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -252,6 +273,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_same_errors_by_every_way_in, enter, leave),
         cmocka_unit_test_setup_teardown(test_results_go_to_who_asked, enter, leave),
         cmocka_unit_test_setup_teardown(test_invite_and_evict, enter, leave),
+        cmocka_unit_test_setup_teardown(test_small_stack, enter, leave),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

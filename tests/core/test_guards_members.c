@@ -343,8 +343,7 @@ GUARD(span_must_hold_the_entries_of_its_eviction)
             memmove(bytes + 1 + 2 + GOSSIP_KEY_SIZE, span - 2, 2 + SPAN_SIZE);
             parts[1].size = 1 + 2 + GOSSIP_KEY_SIZE + 2 + SPAN_SIZE + GOSSIP_SIGNATURE_SIZE;
         }
-        assert_int_equal(eviction_read(n1->crypto, &n1->arena, bytes, parts[1].size, &parts[0]),
-                         why == SOUND);
+        assert_int_equal(eviction_read(n1->crypto, bytes, parts[1].size, &parts[0]), why == SOUND);
     }
 }
 

@@ -14,7 +14,6 @@
 #define LONGEST_NAME "abcdefghijklmnopqrstuvwxyz.-_019"
 
 static const struct gossip_crypto *crypto;
-static struct wire_arena arena;
 
 struct pair {
     uint8_t key[GOSSIP_KEY_SIZE];
@@ -92,7 +91,7 @@ static void check_golden(const struct vectors *vectors, const char *name,
 
     snprintf(field, sizeof(field), "%s.record", name);
     bytes = vectors_get(vectors, field, &size);
-    assert_true(certificate_read(crypto, &arena, bytes, size, certificate));
+    assert_true(certificate_read(crypto, bytes, size, certificate));
     assert_int_equal(certificate->size, size);
     assert_memory_equal(certificate->bytes, bytes, size);
     snprintf(field, sizeof(field), "%s.key", name);
@@ -169,7 +168,7 @@ static void test_round_trip(void **state)
                              &(struct signer){cluster.key, has_issuer ? issuer.key : NULL,
                                               has_issuer ? issuer.secret : cluster.secret},
                              node.key, names[i], rights[j / 2], &made);
-            assert_true(certificate_read(crypto, &arena, made.bytes, made.size, &read));
+            assert_true(certificate_read(crypto, made.bytes, made.size, &read));
             check_equal(&made, &read);
             assert_string_equal(read.name, names[i]);
             assert_true(read.rights == rights[j / 2]);
@@ -193,19 +192,19 @@ static void test_damaged(void **state)
     memcpy(bytes, made.bytes, made.size);
     for (size_t bit = 0; bit < 8 * made.size; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
-        if (certificate_read(crypto, &arena, bytes, made.size, &read)) {
+        if (certificate_read(crypto, bytes, made.size, &read)) {
             assert_false(certificate_verify(crypto, &(struct keyring){cluster.key}, &read, NULL));
             assert_memory_not_equal(read.id, made.id, GOSSIP_HASH_SIZE);
         }
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
     }
     for (size_t size = 0; size <= sizeof(bytes); size++) {
-        if (size != made.size && certificate_read(crypto, &arena, bytes, size, &read))
+        if (size != made.size && certificate_read(crypto, bytes, size, &read))
             assert_false(certificate_verify(crypto, &(struct keyring){cluster.key}, &read, NULL));
     }
     for (int type = 0; type < 256; type++) {
         bytes[0] = (uint8_t)type;
-        assert_int_equal(certificate_read(crypto, &arena, bytes, made.size, &read),
+        assert_int_equal(certificate_read(crypto, bytes, made.size, &read),
                          type == GOSSIP_SIGNED_CERTIFICATE);
     }
 }
@@ -222,10 +221,10 @@ static void test_a_name_that_is_none(void **state)
 
     (void)state;
     assert_true(size > 0);
-    assert_false(certificate_read(crypto, &arena, bytes, 1 + size + GOSSIP_SIGNATURE_SIZE, &read));
+    assert_false(certificate_read(crypto, bytes, 1 + size + GOSSIP_SIGNATURE_SIZE, &read));
     message.name.data = (const uint8_t *)"ab";
     wire_encode_certificate(&message, bytes + 1, sizeof(bytes) - 65);
-    assert_true(certificate_read(crypto, &arena, bytes, 1 + size + GOSSIP_SIGNATURE_SIZE, &read));
+    assert_true(certificate_read(crypto, bytes, 1 + size + GOSSIP_SIGNATURE_SIZE, &read));
 }
 
 /* Who may sign whom. */

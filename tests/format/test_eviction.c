@@ -20,7 +20,6 @@ struct pair {
 };
 
 static const struct gossip_crypto *crypto;
-static struct wire_arena arena;
 static struct pair cluster;
 static struct pair stranger; /* Another cluster. */
 static struct pair alice;    /* May evict. */
@@ -75,7 +74,7 @@ static bool accepts(const uint8_t *bytes, size_t size, const struct certificate 
 {
     static struct eviction eviction;
 
-    return eviction_read(crypto, &arena, bytes, size, &eviction) &&
+    return eviction_read(crypto, bytes, size, &eviction) &&
            eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, issuer);
 }
 
@@ -86,7 +85,7 @@ static void check_made(const struct eviction *made, size_t count, const struct p
     uint8_t id[GOSSIP_HASH_SIZE];
 
     assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, made, certificate));
-    assert_true(eviction_read(crypto, &arena, made->bytes, made->size, &eviction));
+    assert_true(eviction_read(crypto, made->bytes, made->size, &eviction));
     assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, certificate));
     assert_int_equal(eviction.size, made->size);
     assert_memory_equal(eviction.bytes, made->bytes, made->size);

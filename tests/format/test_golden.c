@@ -392,7 +392,7 @@ static struct certificate golden_certificate(const struct vectors *vectors, cons
     size_t size;
     const uint8_t *record = vectors_get(vectors, joined(name, "record"), &size);
 
-    assert_true(certificate_read(crypto, &arena, record, size, &certificate));
+    assert_true(certificate_read(crypto, record, size, &certificate));
     return certificate;
 }
 
@@ -468,7 +468,7 @@ static void test_evictions(void **state)
         check(vectors, joined(name, "record"), made.bytes, made.size);
         check(vectors, joined(name, "record_id"), made.id, sizeof(made.id));
         record = vectors_get(vectors, joined(name, "record"), &size);
-        assert_true(eviction_read(crypto, &arena, record, size, &found));
+        assert_true(eviction_read(crypto, record, size, &found));
         check(vectors, joined(name, "record_id"), found.id, sizeof(found.id));
         assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &found,
                                     i == 0 ? &issuer : NULL));
@@ -547,7 +547,7 @@ static void test_proofs(void **state)
         check(vectors, joined(name, "record"), made.bytes, made.size);
         check(vectors, joined(name, "record_id"), made.id, sizeof(made.id));
         record = vectors_get(vectors, joined(name, "record"), &size);
-        assert_true(proof_read(crypto, &arena, record, size, &found));
+        assert_true(proof_read(crypto, record, size, &found));
         check(vectors, joined(name, "record_id"), found.id, sizeof(found.id));
         assert_true(proof_verify(crypto, cluster.key, &found, &cut));
         assert_true(cut == vectors_number(vectors, joined(name, "cut")));
@@ -567,7 +567,7 @@ static void test_proofs(void **state)
         check(vectors, joined(name, "record"), half.bytes, half.size);
         check(vectors, joined(name, "record_id"), half.id, sizeof(half.id));
         record = vectors_get(vectors, joined(name, "record"), &size);
-        assert_true(proof_half_read(crypto, &arena, record, size, &read));
+        assert_true(proof_half_read(crypto, record, size, &read));
         check(vectors, joined(name, "record_id"), read.id, sizeof(read.id));
         assert_true(proof_half_verify(crypto, cluster.key, &read, hash));
         check(vectors, numbered(author, seq, "hash"), hash, sizeof(hash));

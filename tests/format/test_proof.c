@@ -18,7 +18,6 @@ enum {
 };
 
 static const struct gossip_crypto *crypto;
-static struct wire_arena arena;
 static uint8_t cluster[GOSSIP_KEY_SIZE];
 static uint8_t key[GOSSIP_KEY_SIZE];
 static uint8_t secret[GOSSIP_SECRET_SIZE];
@@ -183,7 +182,7 @@ static uint64_t cut_of_bytes(const uint8_t *bytes, size_t size)
     static struct proof proof;
     uint64_t cut = UINT64_MAX;
 
-    if (!proof_read(crypto, &arena, bytes, size, &proof))
+    if (!proof_read(crypto, bytes, size, &proof))
         return 0;
     if (!proof_verify(crypto, cluster, &proof, &cut)) {
         assert_true(cut == UINT64_MAX); /* Written on success only. */
@@ -388,7 +387,7 @@ static void test_unfit_key(void **state)
 
     (void)state;
     strict.key_valid = no_key_is_valid;
-    assert_true(proof_read(crypto, &arena, bytes, write_raw(&raw, bytes), &proof));
+    assert_true(proof_read(crypto, bytes, write_raw(&raw, bytes), &proof));
     assert_true(proof_verify(crypto, cluster, &proof, &cut));
     assert_false(proof_verify(&strict, cluster, &proof, &cut));
 }
@@ -422,7 +421,7 @@ static void check_made(const struct raw *raw, uint64_t cut)
     assert_int_equal(swapped.size, made.size);
     assert_memory_equal(swapped.bytes, made.bytes, made.size);
     assert_memory_equal(&swapped.a, &made.a, sizeof(made.a));
-    assert_true(proof_read(crypto, &arena, bytes, made.size, &found));
+    assert_true(proof_read(crypto, bytes, made.size, &found));
     assert_memory_equal(&found.a, &made.a, sizeof(made.a));
     assert_memory_equal(&found.b, &made.b, sizeof(made.b));
 

@@ -21,6 +21,8 @@
 enum { BUFFER_SIZE = 65536 };
 
 static struct wire_arena arena;
+static struct record_arena small_arena;
+static const struct wire_usage *usage; /* Of the arena that was used last. */
 
 /* Random messages, and whether two of them are the same. Their bytes are slices of one pool. */
 
@@ -471,10 +473,11 @@ union message {
     struct wire_proof_half proof_half;
 };
 
-#define CODEC(name)                                                                                \
+#define CODEC(name, room)                                                                          \
     static bool decode_##name(const uint8_t *data, size_t size, union message *ret_message)        \
     {                                                                                              \
-        return wire_decode_##name(&arena, data, size, &ret_message->name);                         \
+        usage = &(room).usage;                                                                     \
+        return wire_decode_##name(&(room), data, size, &ret_message->name);                        \
     }                                                                                              \
     static size_t encode_##name(const union message *message, uint8_t *buffer, size_t capacity)    \
     {                                                                                              \
@@ -489,19 +492,19 @@ union message {
         return same_##name(&a->name, &b->name);                                                    \
     }
 
-CODEC(hello)
-CODEC(digest)
-CODEC(pull)
-CODEC(part)
-CODEC(addresses)
-CODEC(certificate)
-CODEC(eviction)
-CODEC(proof)
-CODEC(proof_half)
-CODEC(hashes_ask)
-CODEC(hashes)
-CODEC(spread)
-CODEC(tree)
+CODEC(hello, arena)
+CODEC(digest, arena)
+CODEC(pull, arena)
+CODEC(part, arena)
+CODEC(addresses, arena)
+CODEC(certificate, small_arena)
+CODEC(eviction, small_arena)
+CODEC(proof, small_arena)
+CODEC(proof_half, small_arena)
+CODEC(hashes_ask, arena)
+CODEC(hashes, arena)
+CODEC(spread, arena)
+CODEC(tree, arena)
 
 enum kind {
     HELLO,
@@ -561,8 +564,8 @@ static bool take(enum kind kind, const uint8_t *data, size_t size, union message
     memset(ret_message, 0xa5, sizeof(*ret_message));
     taken = codecs[kind].decode(copy, size, ret_message);
     free(copy); /* What was decoded lies in the arena. */
-    assert_in_range(arena.used, 0, GOSSIP_ARENA_SIZE);
-    assert_in_range(arena.allocations, 0, GOSSIP_ARENA_ALLOCATIONS);
+    assert_in_range(usage->used, 0, GOSSIP_ARENA_SIZE);
+    assert_in_range(usage->allocations, 0, GOSSIP_ARENA_ALLOCATIONS);
     if (taken) {
         assert_int_equal(codecs[kind].encode(ret_message, again, sizeof(again)), size);
         assert_memory_equal(again, data, size);
@@ -1034,7 +1037,7 @@ static void test_rules(void **state)
         if (take(rules[i].kind, buffer, size, &message) != (rules[i].answer == TAKEN))
             fail_msg("%s: %s", rules[i].what, rules[i].answer == TAKEN ? "refused" : "taken");
         /* A wrong form is for the walk to see, before protobuf-c does. */
-        if ((arena.allocations == 0) != (rules[i].answer == FORM))
+        if ((usage->allocations == 0) != (rules[i].answer == FORM))
             fail_msg("%s: refused for another reason", rules[i].what);
     }
 }
@@ -1134,11 +1137,11 @@ static void test_bombs(void **state)
     size = read_hex(PULL_ALL, buffer);
     size += repeat("2200", 1000, buffer + size);
     assert_false(take(PULL, buffer, size, &message));
-    assert_int_equal(arena.allocations, 0);
+    assert_int_equal(usage->allocations, 0);
     size = read_hex("0a20" X32, buffer);
     size += repeat("1200", 30000, buffer + size);
     assert_false(take(EVICTION, buffer, size, &message));
-    assert_int_equal(arena.allocations, 0);
+    assert_int_equal(usage->allocations, 0);
 
     /* Well-formed gaps, too many: the budget ends it, in a datagram and in 64 KiB. */
     for (size_t count = 100; count <= 10000; count *= 10) {
@@ -1148,20 +1151,20 @@ static void test_bombs(void **state)
         size = writer.size + read_hex(WANT, buffer + writer.size);
         size += repeat("220408001001", count, buffer + size);
         assert_false(take(PULL, buffer, size, &message));
-        assert_int_not_equal(arena.allocations, 0);
+        assert_int_not_equal(usage->allocations, 0);
     }
 
     /* More allocations than bytes. */
     size = read_hex("0a20" X32, buffer);
     size += repeat(LAST_EVENT(X8), 350, buffer + size);
     assert_false(take(EVICTION, buffer, size, &message));
-    assert_int_not_equal(arena.allocations, 0);
+    assert_int_not_equal(usage->allocations, 0);
 
     /* Bytes that fit, and that would not fit twice. */
     size = read_hex("0a80f003", buffer); /* 63,488 */
     memset(buffer + size, 0x22, 63488);
     assert_true(take(ADDRESSES, buffer, size + 63488, &message));
-    assert_in_range(arena.used, 63488, GOSSIP_ARENA_SIZE);
+    assert_in_range(usage->used, 63488, GOSSIP_ARENA_SIZE);
     size = read_hex("0a808004", buffer); /* 65,536 */
     memset(buffer + size, 0x22, 65536);
     assert_false(take(ADDRESSES, buffer, size + 65536, &message));

@@ -102,10 +102,11 @@ class PrunedTest(StoredFixture):
     def test_reading_does_not_migrate(self):
         """Byte 63 is the version of the tables. Closing a store copies its log there."""
         key = read_lines(self.stored("values.json"))[-1]["key"]
+        version = self.stored("backup.db")[63]
         for words in (["clock"], ["log"], ["keys"], ["get", key], ["members"], ["verify"],
                       ["export"], ["backup", self.path("copy")]):
             self.assertEqual(gossip(*words, "--dir", self.node).code, OK, words)
-            self.assertEqual(self.stored("n1/store.db")[63], 5, words)
+            self.assertEqual(self.stored("n1/store.db")[63], version, words)
         self.start(self.node).end()
         self.assertEqual(self.stored("n1/store.db")[63], 6)
 

@@ -345,11 +345,10 @@ static void test_certificates_that_no_node_reads(void **state)
         uint8_t bytes[CERTIFICATE_MAX] = {GOSSIP_SIGNED_CERTIFICATE};
         size_t size = 1 + wire_encode_certificate(&message, bytes + 1, sizeof(bytes) - 1);
         struct certificate read = {0};
-        struct wire_arena arena;
 
-        assert_int_equal(certificate_read(gossip_crypto_sodium(), &arena, bytes,
-                                          size + GOSSIP_SIGNATURE_SIZE, &read),
-                         cases[i].is_valid);
+        assert_int_equal(
+            certificate_read(gossip_crypto_sodium(), bytes, size + GOSSIP_SIGNATURE_SIZE, &read),
+            cases[i].is_valid);
         assert_int_equal(read.limit.is_set, cases[i].is_valid);
     }
 }

@@ -255,7 +255,6 @@ static bool read_grant(struct reader *reader, struct grant *ret_grant)
     struct wire_bytes renewal = read_sized(reader);
     struct wire_bytes certificate = read_sized(reader);
     struct wire_bytes issuer = read_sized(reader);
-    struct wire_arena arena;
 
     if (reader->failed)
         return false;
@@ -264,10 +263,9 @@ static bool read_grant(struct reader *reader, struct grant *ret_grant)
     memcpy(ret_grant->gate, gate, sizeof(ret_grant->gate));
     return (renewal.size == 0 ||
             renewal_read(crypto, renewal.data, renewal.size, &ret_grant->renewal)) &&
-           certificate_read(crypto, &arena, certificate.data, certificate.size,
-                            &ret_grant->certificate) &&
+           certificate_read(crypto, certificate.data, certificate.size, &ret_grant->certificate) &&
            (!ret_grant->certificate.has_issuer ||
-            certificate_read(crypto, &arena, issuer.data, issuer.size, &ret_grant->issuer));
+            certificate_read(crypto, issuer.data, issuer.size, &ret_grant->issuer));
 }
 
 bool invite_read_answer(const struct gossip_datagram *datagram, const struct invite_line *line,

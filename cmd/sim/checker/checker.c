@@ -256,7 +256,7 @@ void checker_evicted(struct checker *checker, const uint8_t *bytes, size_t size)
     checker->evictions = room_for(checker->evictions, &checker->eviction_capacity,
                                   checker->eviction_count + 1, sizeof(*checker->evictions));
     eviction = &checker->evictions[checker->eviction_count++];
-    is_eviction = eviction_read(checker->crypto, &checker->arena, bytes, size, eviction);
+    is_eviction = eviction_read(checker->crypto, bytes, size, eviction);
     assert(is_eviction);
     for (uint32_t i = 0; i < checker->history.author_count; i++)
         apply_eviction(checker, eviction, i);

@@ -66,7 +66,7 @@ void checker_learn_member(struct checker *checker, unsigned number,
     /* Each key of the cluster gives a member another certificate. */
     if (record->kind != GOSSIP_RECORD_SIGNED ||
         record->as.signed_record.type != GOSSIP_SIGNED_CERTIFICATE ||
-        !certificate_read(checker->crypto, &checker->arena, record->as.signed_record.bytes,
+        !certificate_read(checker->crypto, record->as.signed_record.bytes,
                           record->as.signed_record.size, &certificate))
         return;
     hint = &checker->node_hints[hint_of(certificate.key)];

@@ -146,7 +146,6 @@ static bool is_known(const struct world *world, const struct signed_record *reco
 /* Notes all records by which a node has just put key out; with NULL, any key. */
 static bool note_records(struct world *world, const struct gossip_node *inner, const uint8_t *key)
 {
-    struct wire_arena arena;
     struct eviction eviction;
     bool is_any = false;
 
@@ -154,7 +153,7 @@ static bool note_records(struct world *world, const struct gossip_node *inner, c
         const struct signed_record *record = inner->records.items[i];
 
         if (record->type == GOSSIP_SIGNED_CERTIFICATE || is_known(world, record) ||
-            !eviction_read(inner->crypto, &arena, record->bytes, record->size, &eviction) ||
+            !eviction_read(inner->crypto, record->bytes, record->size, &eviction) ||
             (key != NULL && !eviction_excludes(&eviction, inner->identity->cluster, key)))
             continue;
         if (world->checker != NULL)
