@@ -184,6 +184,9 @@ class Port(Protocol):
     def refresh(self) -> bool:
         """Call it before a copy is read. Returns False if the node stalls."""
 
+    def silent_s(self) -> float:
+        """For how long the node has given no sign of life, while a write with a timeout waits."""
+
     def wake(self) -> None:
         """Has the driver look at its feeds, copies and replies."""
 

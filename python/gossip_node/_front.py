@@ -23,6 +23,8 @@ Seconds = float | timedelta | None
 # A node gets so long to answer, even if the caller wants no wait; and so much longer than a write's
 # timeout, to say that the write is unconfirmed.
 ANSWER_S = 1.0
+# A write with a timeout gives up on a node that shows no sign of life for so long.
+SILENCE_S = 10.0
 
 # Of one request. Escapes can double the bytes, and a body has at most 1 MiB.
 PART_KEYS, PART_BYTES = 1024, 500_000
@@ -129,8 +131,9 @@ def when_dropped(owner: object, end: Callable[[], object], wake: Callable[[], No
 
 class BaseNode:
     timeout: Seconds = None
-    """For each call that has no timeout of its own; None: without end. It is not for the calls that
-    wait for events (wait(), wait_caught_up() and iterators), for close(), or for a Node's start."""
+    """For writes, and for each call that has no timeout of its own; None: without end. It is not
+    for the calls that wait for events (wait(), wait_caught_up() and iterators), for close(), or for
+    a Node's start."""
 
     def _limit(self, timeout: Seconds) -> float:
         return seconds_of(self.timeout if timeout is None else timeout)
@@ -139,7 +142,19 @@ class BaseNode:
         return min(self._limit(None), ANSWER_S) + seconds_of(wait) if wait != 0 else self._limit(None)
 
     def _limit_of(self, write: Write) -> float:
-        return write.timeout_ms / 1000 + ANSWER_S if write.timeout_ms else self._limit(None)
+        """The node counts the timeout of a write itself, from the moment when the write is saved."""
+        return max(write.timeout_ms / 1000 + ANSWER_S if write.timeout_ms else 0, self._limit(None))
+
+    def _waits_of(self, write: Write, port: Port, now: Callable[[], float]) -> Iterator[float]:
+        """Yields how long to wait for a write with a timeout, again and again, and then raises."""
+        began, limit_s = now(), self._limit_of(write)
+        silence_s = min(SILENCE_S, max(self._limit(None), ANSWER_S))
+        while True:
+            spent_s = now() - began
+            left_s = min(limit_s - spent_s, silence_s - min(port.silent_s(), spent_s))
+            if left_s <= 1e-6:
+                raise late(round(spent_s, 1))
+            yield left_s
 
 
 class _Closing:

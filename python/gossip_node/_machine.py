@@ -223,6 +223,9 @@ class Process:
     def refresh(self) -> bool:
         return True
 
+    def silent_s(self) -> float:
+        return 0
+
     def wake(self) -> None:
         self._has_work = True
 

@@ -150,21 +150,29 @@ class Node(BaseNode):
             self._port.stop()
             raise
 
-    def _call(self, seconds: float, call: Callable[..., None], *arguments: object) -> Any:
+    def _call(self, seconds: float, call: Callable[..., None], *arguments: object,
+              waits: Iterable[float] = ()) -> Any:
         _check_may_wait()
         reply: _Reply[Any] = _Reply()
         try:
             with self._port.waited():
                 self._port.submit(call, reply, *arguments)
+                for wait_s in waits:
+                    if reply.wait(wait_s):
+                        break
                 return reply.result(seconds)
         except BaseException:
             reply.is_abandoned = True
             self._port.wake()
             raise
 
+    def _call_to_write(self, terms: Write, call: Callable[..., None], argument: object) -> Any:
+        waits = self._waits_of(terms, self._port, time.monotonic) if terms.timeout_ms else ()
+        return self._call(self._limit_of(terms), call, argument, waits=waits)
+
     def _write(self, write: Write) -> str:
         if _system.may_wait():
-            return cast(str, self._call(self._limit_of(write), self._port.driver.write, write))
+            return cast(str, self._call_to_write(write, self._port.driver.write, write))
         self._port.submit(self._port.driver.write, _Unheard(), write)
         return ""
 
@@ -186,8 +194,8 @@ class Node(BaseNode):
 
         A write that was interrupted may still happen. With the same once key you can repeat it,
         and it is written only once. With received_by it also waits until so many other members
-        have saved the event, or raises Unconfirmed after timeout seconds (10); or TimedOut a second
-        after a timeout that you give, if the node itself does not answer.
+        have saved the event, or raises Unconfirmed after timeout seconds (10). That time counts from
+        the commit. If you give a timeout, a node that is silent for ten seconds causes TimedOut.
         """
         write = write_of(None, bytes_of(data), once, received_by, timeout)
         return self._write(write)
@@ -220,7 +228,7 @@ class Node(BaseNode):
         unconfirmed: Exception | None = None
         for part in puts_of(items, ttl, received_by, timeout):
             try:
-                dots += self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+                dots += self._call_to_write(part[0], self._port.driver.put_many, part)
             except Unconfirmed as error:
                 unconfirmed = unconfirmed or again(error)
         if unconfirmed:

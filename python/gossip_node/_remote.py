@@ -138,7 +138,7 @@ class Remote(Threaded):
         self.fresh_until = self._turned = -math.inf
         self._heard = self._patience = 0.0  # When the node has answered; until when readers wait.
         self._needed = 0  # Copies that show no later moment may be old.
-        self._is_probing = False
+        self._is_probing = self._is_watching = False
         self._readers: list[_Reader] = []
         self._links: weakref.WeakSet[Link] = weakref.WeakSet()
         self._jobs: list[_Job] = []
@@ -154,6 +154,24 @@ class Remote(Threaded):
     def _queue(self, reply: Reply[Any], steps: Steps[None], is_slow: bool = False) -> None:
         queue = self._queues[is_slow]
         queue.append(_Job(reply, steps, lambda: reply.is_abandoned, queue))
+        if is_slow and not self._is_watching:
+            self._is_watching = True
+            self._jobs.append(_Job(Feed(), self._watch_node(), never))
+
+    def _watch_node(self) -> Steps[None]:
+        """While writes wait for copies, asks whether the node lives. A refusal shows that too."""
+        slow = self._queues[True]
+        try:
+            yield Wait(until=time.monotonic() + PROBE_S)
+            while slow or any(job.queue is slow for job in self._jobs):
+                self.probed_since = time.monotonic()
+                with contextlib.suppress(Error):  # The writes notice a node that is away.
+                    link = yield from self._begin("ask the node", "GET", "/healthz")
+                    link.close()
+                self.probed_since = math.inf
+                yield Wait(until=time.monotonic() + PROBE_S)
+        finally:
+            self._is_watching, self.probed_since = False, math.inf
 
     def sleep(self, bell: int, at_most_s: float) -> bool:
         now, poll = time.monotonic(), _system.poll()
@@ -257,7 +275,8 @@ class Remote(Threaded):
                 job.steps.close()
         self._jobs, self._queues, self._idle, self._ready = [], (deque(), deque()), deque(), {}
         self.fresh_until = self._turned = -math.inf
-        self.is_read = self._is_probing = False
+        self.probed_since = math.inf
+        self.is_read = self._is_probing = self._is_watching = False
         self._placing = 0
         for copy in self.copies:
             self.keep(copy)

@@ -32,6 +32,7 @@ class Threaded(Driver):
     fresh_until = math.inf  # After that its copies may be old, because its thread has not run.
     is_read = False  # One of them has been read in this process.
     is_stalled = False
+    probed_since = math.inf  # Since then it waits for a sign of life from a node in another process.
 
     @abstractmethod
     def open(self, reply: Reply[None]) -> None: ...
@@ -121,6 +122,9 @@ class Worker:
                     now = time.monotonic()
                 return now <= driver.fresh_until and not driver.is_stalled
         return not driver.is_stalled and now < self._busy_since + STALL_S
+
+    def silent_s(self) -> float:
+        return max(0, time.monotonic() - min(self._busy_since, self.driver.probed_since))
 
     def wake(self) -> None:
         self._has_work = True

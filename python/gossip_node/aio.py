@@ -151,19 +151,29 @@ class Node(BaseNode):
             raise Invalid("the node has not started; await it, or use it in `async with`")
         return self._started
 
-    async def _call(self, seconds: float, call: Callable[..., None], *arguments: object) -> Any:
+    async def _call(self, seconds: float, call: Callable[..., None], *arguments: object,
+                    waits: Iterable[float] = ()) -> Any:
         reply, port = _Reply(), self._port
         try:
             with port.waited():
                 port.submit(call, reply, *arguments)
+                for wait_s in waits:
+                    await asyncio.wait([reply.future], timeout=wait_s)
+                    if reply.future.done():
+                        break
                 return await reply.result(seconds)
         except BaseException:
             reply.is_abandoned = True
+            reply.future.cancel()
             port.wake()
             raise
 
+    async def _call_to_write(self, terms: Write, call: Callable[..., None], argument: object) -> Any:
+        waits = self._waits_of(terms, self._port, asyncio.get_running_loop().time) if terms.timeout_ms else ()
+        return await self._call(self._limit_of(terms), call, argument, waits=waits)
+
     async def _write(self, write: Write) -> str:
-        return cast(str, await self._call(self._limit_of(write), self._port.driver.write, write))
+        return cast(str, await self._call_to_write(write, self._port.driver.write, write))
 
     async def __aenter__(self) -> Node:
         if self._driver is not None:
@@ -221,7 +231,7 @@ class Node(BaseNode):
         unconfirmed: Exception | None = None
         for part in puts_of(items, ttl, received_by, timeout):
             try:
-                dots += await self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+                dots += await self._call_to_write(part[0], self._port.driver.put_many, part)
             except Unconfirmed as error:
                 unconfirmed = unconfirmed or again(error)
         if unconfirmed:

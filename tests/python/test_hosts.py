@@ -7,7 +7,7 @@ import os
 import signal
 
 import pytest
-from support import BE_PATIENT, PATIENCE, gossip, program, service, until
+from support import BE_PATIENT, OWN_ADDRESS, PATIENCE, gossip, program, service, until
 
 import gossip_node
 
@@ -225,6 +225,7 @@ def test_every_call_ends_at_a_frozen_node(place, node, monkeypatch, caplog):
     until(lambda: view.is_live)
     monkeypatch.setattr(gossip_node._remote, "STALL_S", 0.2)
     monkeypatch.setattr(gossip_node._remote, "PROBE_S", 0.05)
+    monkeypatch.setattr(gossip_node._front, "SILENCE_S", 0.1)
     for module in gossip_node._front, gossip_node._plain, gossip_node.aio:
         monkeypatch.setattr(module, "ANSWER_S", 0.01)
     place.services["n1"].send_signal(signal.SIGSTOP)
@@ -254,6 +255,22 @@ def test_a_node_whose_thread_hangs_is_not_live(node, monkeypatch):
     with disk:
         node._port.submit(lambda _: disk.acquire(), None)
         until(lambda: not view.is_live)
-        for call in lambda: node.get("k", timeout=0.01), lambda: node.close(timeout=0.01):
+        monkeypatch.setattr(gossip_node._front, "SILENCE_S", 0.1)
+        for call in (lambda: node.get("k", timeout=0.01), lambda: node.put("k", b"", received_by=1, timeout=3600),
+                     lambda: node.close(timeout=0.01)):
             with pytest.raises(gossip_node.TimedOut):
                 call()
+
+
+def test_a_write_that_a_start_holds_back_ends_as_unconfirmed(place):
+    node = place.start("n1", join=OWN_ADDRESS.replace(":0", ":9"), alone_after="2500ms")
+    with pytest.raises(gossip_node.Unconfirmed):
+        node.put("k", b"v", received_by=1, timeout=0.01)
+    assert node.get("k").data == b"v"
+
+
+def test_the_timeout_of_the_connection_ends_a_write_that_is_held_back(place):
+    node = place.start("n1", join=OWN_ADDRESS.replace(":0", ":9"), alone_after="1h")
+    getattr(node, "inner", node).timeout = 0.01
+    with pytest.raises(gossip_node.TimedOut):
+        node.put_many({"a": b"", "b": b""}, received_by=1, timeout=0.01)
