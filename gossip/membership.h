@@ -150,9 +150,9 @@ int gossip_received_directly_by(const struct gossip *gossip, struct gossip_dot d
 /* Writes this node's last event, which says that it leaves for good; the result comes from
  * gossip_result_pop(). A second call gives the same dot, as repeated. Later publications have the
  * result LEFT. Run the node until gossip_received_by() shows that another member has the event,
- * then stop it. It waits while the node may have a fork to mend, and so do later publications.
- * It gives up a missing branch five minutes after the last cut or copy.
- * LIMIT, OBSERVER, NOMEM. */
+ * then stop it. It waits while the node may have a fork to mend, and so do the program's later
+ * publications, because results keep their order. Clients of a server get LEFT at once. It gives up
+ * a missing branch five minutes after the last cut or copy. LIMIT, OBSERVER, NOMEM. */
 int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket);
 
 /* Puts members out that are gone, and takes nothing back: all events that any member has of them

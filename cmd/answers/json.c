@@ -481,6 +481,7 @@ void json_status(const struct subject *subject, struct text *ret_text)
     json_put_known(ret_text, "conflicts", subject->keys ? subject->keys->conflicts : UINT64_MAX);
     put_strangers(ret_text, "strangers", subject);
     json_put_flag(ret_text, "restorable", host_is_restorable(subject->gossip));
+    json_put_flag(ret_text, "leaving", host_is_leaving(subject->gossip));
     put_verdicts(ret_text, "datagrams", &stats);
     json_put_row(ret_text, "counters", counter_fields, &stats);
     put_budgets(ret_text, "budgets", subject->gossip);

@@ -633,6 +633,10 @@ static void add_writing(const struct subject *subject, const struct gossip_autho
     } else if (subject_has_left(subject)) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_add(ret_text, ": this node has left the cluster");
+    } else if (host_is_leaving(subject->gossip)) {
+        colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
+        text_add(ret_text, "; ");
+        problem_text(PROBLEM_LEAVING, ret_text);
     } else if (stats->read_only) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_print(ret_text, ": %s; %s", subject_full(subject).cause, subject_full(subject).remedy);

@@ -63,6 +63,9 @@ static const struct {
     [PROBLEM_OVERSTEPPED] =
         {"overstepped",
          "a limited member has signed a write beyond its limit; `gossip status` names it"},
+    [PROBLEM_LEAVING] = {"leaving",
+                         "this node was told to leave, and takes no writes; it waits for another "
+                         "member, which must first confirm its last writes or help to mend a fork"},
 };
 
 const char *problem_word(enum problem_kind kind)
@@ -119,6 +122,7 @@ void problems_look(const struct subject *subject, bool ret_has[PROBLEMS])
     ret_has[PROBLEM_WAITING] = start.state != GOSSIP_START_READY;
     ret_has[PROBLEM_SET_BACK] = start.evidence != 0 && !health.has_caught_up;
     ret_has[PROBLEM_EVICTED] = subject_is_out(subject, gossip_identity_key(subject->identity));
+    ret_has[PROBLEM_LEAVING] = host_is_leaving(subject->gossip);
     ret_has[PROBLEM_LEFT] = subject_has_left(subject);
     ret_has[PROBLEM_ALONE] = !ret_has[PROBLEM_EVICTED] && !ret_has[PROBLEM_LEFT] &&
                              peers.by_reach[REACH_ALIVE] == 0 && expects_others(subject, &peers);
@@ -182,6 +186,8 @@ bool problems_is_ready(const struct subject *subject, struct text *ret_reason)
     gossip_start_state(subject->gossip, &start);
     if (subject_has_left(subject))
         problem_text(PROBLEM_LEFT, ret_reason);
+    else if (host_is_leaving(subject->gossip))
+        problem_text(PROBLEM_LEAVING, ret_reason);
     else if (stats.read_only)
         problem_text(PROBLEM_READ_ONLY, ret_reason);
     else if (subject_is_out(subject, gossip_identity_key(subject->identity)))

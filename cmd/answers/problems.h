@@ -25,6 +25,7 @@ enum problem_kind {
     PROBLEM_TOO_OLD,
     PROBLEM_REVOKED_KEY,
     PROBLEM_OVERSTEPPED,
+    PROBLEM_LEAVING,
     PROBLEMS,
 };
 

@@ -4,10 +4,15 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cmd/base/now.h"
 #include "cmd/client/directory.h"
 #include "cmd/verbs/ask.h"
+#include "gossip/base/least.h"
 
 enum { DEFAULT_MS = 60000, LAST_MS = 24 * 3600 * 1000, GRACE_MS = 30000 };
+
+/* Even with a shorter timeout, the node gets so long to save its last event. */
+enum { COMMIT_MS = 2000 };
 
 static void warn_of_key(const char *directory)
 {
@@ -24,19 +29,21 @@ static void warn_of_key(const char *directory)
 static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms)
 {
     struct text unshown = {0};
-    char timeout[16];
+    char timeout[24];
+    uint64_t end_ms = now_ms() + timeout_ms;
     enum exit_code code = ask(
-        &(struct ask){.method = "POST",
-                      .path = "/v1/leave",
-                      .answer = &unshown,
-                      .quiet = true,
-                      .writes = true,
-                      .patience_ms = timeout_ms > DEFAULT_MS ? (int)timeout_ms : DEFAULT_MS,
-                      .unsure = "it may have left, or it still waits for a member because it may "
-                                "have a fork: look at `gossip status`, and repeat the command"},
+        &(struct ask){
+            .method = "POST",
+            .path = "/v1/leave",
+            .answer = &unshown,
+            .quiet = true,
+            .patience_ms = (int)most(timeout_ms, COMMIT_MS),
+            .late = "leave: the node has not left yet, and does so as soon as it can; `gossip "
+                    "status` says what it waits for. Repeat the command when another member is up",
+            .unsure = "it may have left: repeat the command"},
         line->directory);
 
-    snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
+    snprintf(timeout, sizeof(timeout), "%" PRIu64, end_ms - least(now_ms(), end_ms));
     /* The files of a stopped node tell whether it has left before. */
     if (code == EXIT_OK || code == EXIT_NO_NODE)
         code = ask(&(struct ask){.method = "GET",
@@ -91,7 +98,8 @@ const struct command command_leave = {
             "more. You cannot undo this. The machine can come back as a new node.\n",
     .notes =
         "After the timeout it exits with 4, and the node runs on. Repeat the command: it writes\n"
-        "no second event. The node first tries to mend its fork.\n",
+        "no second event. If the node has written alone or has a fork, it first waits for another\n"
+        "member. It takes no writes meanwhile.\n",
     .json = "{\"dot\":\"n2:6\",\"received_by\":1,\"indirect\":0}",
     .options = options,
     .examples = "  gossip leave --dir n2\n",

@@ -44,7 +44,7 @@ static const struct command_option status_options[] = {
     {.name = "exit-code",
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
-             "no-values, stuck, unheard, too-old, revoked-key or overstepped"},
+             "no-values, stuck, unheard, too-old, revoked-key, overstepped or leaving"},
     {ASK_FORMER},
     {ASK_SHORT},
     {.name = NULL},

@@ -41,6 +41,13 @@ enum { HOST_SHARES = 4 };
 void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
 
+/* Saves that this new node has created its cluster, so that it need not wait for the values of
+ * others. Errors as of the store. */
+int host_found_cluster(struct gossip *gossip);
+
+/* Whether the node was told to leave, and has not written its last event yet. */
+bool host_is_leaving(const struct gossip *gossip);
+
 /* In a child of fork() that closes its store: all later calls fail with CHILD. */
 void host_disown(struct gossip *gossip);
 

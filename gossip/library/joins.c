@@ -6,6 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+bool joins_are_valid(const struct gossip_address *joins, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (joins == NULL || joins[i].port == 0)
+            return false;
+    }
+    return true;
+}
+
 int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, size_t count)
 {
     struct gossip_address *copy;
@@ -13,12 +22,8 @@ int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, 
 
     if (check_usable(gossip) < 0)
         return check_usable(gossip);
-    if (joins == NULL && count > 0)
+    if (!joins_are_valid(joins, count))
         return GOSSIP_ERR_INVALID;
-    for (size_t i = 0; i < count; i++) {
-        if (joins[i].port == 0)
-            return GOSSIP_ERR_INVALID;
-    }
     copy = calloc(count + 1, sizeof(*copy));
     if (copy == NULL)
         return GOSSIP_ERR_NOMEM;

@@ -9,6 +9,7 @@
 
 #include "gossip/base/options.h"
 #include "gossip/library/fate.h"
+#include "gossip/sync/leaving.h"
 #include "gossip/values.h"
 #include "gossip/membership.h"
 
@@ -108,6 +109,11 @@ static int read_terms(const struct gossip *gossip, const struct gossip_publicati
     return error;
 }
 
+static bool is_leaving(const struct publication *publication)
+{
+    return publication != NULL && publication->terms != NULL && publication->terms->leaves;
+}
+
 static void append(struct gossip *gossip, struct publication *publication)
 {
     if (gossip->last == NULL)
@@ -117,6 +123,7 @@ static void append(struct gossip *gossip, struct publication *publication)
     gossip->last = publication;
     if (gossip->next == NULL)
         gossip->next = publication;
+    gossip->leavings += is_leaving(publication);
     gossip->waiting++;
     gossip->shares[publication->share].waiting++;
     gossip->shares[publication->share].bytes += bytes_of(publication);
@@ -130,6 +137,7 @@ static void take_out(struct gossip *gossip, struct publication *before,
     *(before == NULL ? &gossip->first : &before->next) = publication->next;
     if (gossip->last == publication)
         gossip->last = before;
+    gossip->leavings -= is_leaving(publication);
     gossip->waiting--;
     gossip->shares[publication->share].waiting--;
     gossip->shares[publication->share].bytes -= bytes_of(publication);
@@ -204,6 +212,62 @@ int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *
 int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket)
 {
     return publish(gossip, &(struct gossip_publication){0}, true, ret_ticket);
+}
+
+bool host_is_leaving(const struct gossip *gossip)
+{
+    return gossip->leavings > 0 && !gossip->node->has_left;
+}
+
+bool publication_awaits_mending(const struct gossip *gossip)
+{
+    return is_leaving(gossip->next) && gossip->options.transport != NULL &&
+           !leaving_may_begin(gossip->node);
+}
+
+/* gossip_result_pop() promises results in order, so the program's publications stay behind its own
+ * leaving. Call this for each publication in turn; *is_ordered begins as false. */
+static bool may_overtake(const struct publication *publication, bool *is_ordered)
+{
+    bool is_programs = publication->asker == ASKER_PROGRAM;
+
+    *is_ordered |= is_programs && is_leaving(publication);
+    return !is_leaving(publication) && !(is_programs && *is_ordered);
+}
+
+bool publications_can_overtake(const struct gossip *gossip)
+{
+    bool is_ordered = false;
+
+    if (gossip->first != gossip->next || !publication_awaits_mending(gossip))
+        return false;
+    for (const struct publication *at = gossip->first; at != NULL; at = at->next) {
+        if (may_overtake(at, &is_ordered))
+            return true;
+    }
+    return false;
+}
+
+void publications_overtake(struct gossip *gossip)
+{
+    struct publication *staying = NULL;
+    struct publication **staying_end = &staying;
+    struct publication **front_end = &gossip->first;
+    bool is_ordered = false;
+
+    for (struct publication *at = gossip->first; at != NULL; at = at->next) {
+        if (may_overtake(at, &is_ordered)) {
+            at->follows_leaving = true;
+            *front_end = at;
+            front_end = &at->next;
+        } else {
+            gossip->last = *staying_end = at;
+            staying_end = &at->next;
+        }
+    }
+    *staying_end = NULL;
+    *front_end = staying;
+    gossip->next = gossip->first;
 }
 
 int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,

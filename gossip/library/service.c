@@ -16,7 +16,7 @@
 #include "gossip/library/poison.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/absence.h"
-#include "gossip/sync/leaving.h"
+#include "gossip/sync/readiness.h"
 #include "gossip/state/museum.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
@@ -47,6 +47,14 @@ int store_save_number(struct gossip_store *store, const char *name, uint64_t num
 {
     struct gossip_record record = {.kind = GOSSIP_RECORD_META,
                                    .as.meta = {.name = name, .number = number}};
+
+    return store->ops->save(store, &record, 1);
+}
+
+int host_found_cluster(struct gossip *gossip)
+{
+    struct gossip_store *store = gossip->options.store;
+    const struct gossip_record record = readiness_become_founder(gossip->node);
 
     return store->ops->save(store, &record, 1);
 }
@@ -90,7 +98,7 @@ void service_switch_off(struct gossip *gossip, unsigned without)
 static int check_options(const struct gossip_options *options)
 {
     if (options->store == NULL || options->time == NULL || options->identity == NULL ||
-        (options->joins == NULL && options->join_count > 0) ||
+        !joins_are_valid(options->joins, options->join_count) ||
         options->fanout > GOSSIP_FANOUT_MAX || options->payload_max > GOSSIP_PAYLOAD_MAX ||
         options->choice > GOSSIP_CHOOSE_MOST_RELIABLE || options->absent_ms > GOSSIP_COUNTER_MAX)
         return GOSSIP_ERR_INVALID;
@@ -409,8 +417,7 @@ static bool may_step_next(const struct gossip *gossip)
 {
     const struct publication *next = gossip->next;
 
-    if (next != NULL && next->terms != NULL && next->terms->leaves &&
-        gossip->options.transport != NULL && !leaving_may_begin(gossip->node))
+    if (publication_awaits_mending(gossip))
         return false;
     return next != NULL && gossip_node_may_publish(gossip->node) &&
            ((next->terms != NULL && next->terms->deletes) || !room_is_awaited(gossip));
@@ -425,7 +432,7 @@ int gossip_timeout_ms(struct gossip *gossip)
         return -1;
     if (gossip->is_stale && gossip->remake_ms > now)
         return (int)(gossip->remake_ms - now);
-    if (may_step_next(gossip) || gossip->is_stale ||
+    if (may_step_next(gossip) || publications_can_overtake(gossip) || gossip->is_stale ||
         key_index_has_work(gossip->node, may_save_index(gossip)) || retention_has_work(gossip))
         return 0;
     if (gossip->options.transport == NULL)
@@ -464,6 +471,8 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
     bool is_dry = transport == NULL;
     int error = service_step_time(gossip);
 
+    if (publications_can_overtake(gossip))
+        publications_overtake(gossip);
     while (error >= 0 && inputs < GOSSIP_BATCH_INPUTS && !gossip_node_batch_is_full(gossip->node)) {
         struct gossip_datagram datagrams[RECEIVED_AT_ONCE];
         int count = 0;
@@ -474,6 +483,7 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
             input.payload = gossip->next->payload;
             input.payload_size = gossip->next->size;
             input.terms = gossip->next->terms;
+            input.follows_leaving = gossip->next->follows_leaving;
             input.once_size = gossip->next->once_size;
             if (input.once_size > 0)
                 input.once = gossip->next->payload + input.payload_size;

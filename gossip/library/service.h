@@ -32,6 +32,7 @@ struct publication {
     unsigned share;       /* As of host_serve(). */
     struct fate *fate;    /* Of a post; else NULL. */
     uint64_t received_by; /* As in struct gossip_publication. */
+    bool follows_leaving; /* It was asked for after gossip_leave(), and so writes nothing. */
     uint64_t timeout_ms;
     uint64_t due_ms; /* Once it is saved: the end of that time. */
     size_t size;
@@ -65,6 +66,7 @@ struct gossip {
     struct publication *last;
     struct publication *next; /* The first one that is not in a batch yet. */
     size_t waiting;
+    size_t leavings; /* So many of them are calls of gossip_leave(). */
     struct {
         size_t waiting;
         size_t bytes;
@@ -147,6 +149,9 @@ int service_create(const struct gossip_options *options, size_t index_every, siz
 /* Saves a number under a name, in a commit of its own. Errors as of the store. */
 int store_save_number(struct gossip_store *store, const char *name, uint64_t number);
 
+/* Whether each of these addresses can be sent to. */
+bool joins_are_valid(const struct gossip_address *joins, size_t count);
+
 /* The monotonic clock. */
 uint64_t service_now_ms(const struct gossip *gossip);
 
@@ -182,6 +187,14 @@ int retention_work(struct gossip *gossip);
 
 /* Whether the next publication is to be written. Ends it if it is withdrawn. */
 bool publication_begin(struct gossip *gossip);
+
+/* Whether the next publication is a leaving that must wait, because the node may have a fork. */
+bool publication_awaits_mending(const struct gossip *gossip);
+
+/* Whether publications wait behind such a leaving, although they could have their results; and puts
+ * those before it. */
+bool publications_can_overtake(const struct gossip *gossip);
+void publications_overtake(struct gossip *gossip);
 
 /* Turns the first publication into its result. */
 void publication_finish(struct gossip *gossip, const struct gossip_result *result);

@@ -354,7 +354,7 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         if (error != 0)
             return error < 0 ? error : GOSSIP_OK;
     }
-    if (node->has_left)
+    if (node->has_left || input->follows_leaving)
         return result_after_leaving(node, input);
     if (input->terms != NULL && (input->terms->deletes || input->terms->leaves)
             ? node_saves_nothing(node)

@@ -185,6 +185,8 @@ struct goals {
         uint64_t drained_ms; /* Since then no member seems to have more. Far word is old, so it must
                                 last. */
         bool is_offline;
+        uint8_t founding_epoch[GOSSIP_EPOCH_SIZE]; /* In which it created the cluster; or zeros. */
+        bool is_founder; /* It created the cluster, and had met no member before this start. */
     } readiness;
 };
 

@@ -16,6 +16,7 @@ enum { EARLY_MS = 3000, PATIENCE_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
 enum { HOPS_OFFSET = WORD_OFFSET + WORD_SIZE - 1, HOPS_MAX = 16 };
 
 static const char name[] = "stage";
+static const char founder_name[] = "founder";
 static const char *const words[] = {
     [FILL_NEW] = "anew", [FILL_BEGUN] = "fill", [FILL_NEVER] = "none"};
 
@@ -290,6 +291,10 @@ static struct tally count_all(struct gossip_node *node)
     }
     if (!has_addresses)
         tally.joins = node->options.joins_awaited;
+    /* The servers that a founder joins come after it, so it does not wait for their values. */
+    if (node->goals.readiness.is_founder && !node->lasting.start.was_set_back &&
+        node->amnesia.end_ms <= node->now_ms)
+        tally.joins = tally.joined = 0;
     for (size_t i = 0; i < node->peers.current_count; i++)
         count_peer(node, node->peers.items[node->peers.current[i]], &tally);
     return tally;
@@ -386,6 +391,21 @@ void readiness_load(struct gossip_node *node, const struct gossip_meta_record *m
 {
     if (strcmp(meta->name, name) == 0 && meta->bytes == NULL && meta->number <= FILL_DONE)
         node->goals.readiness.saved = (enum fill_stage)meta->number;
+    if (strcmp(meta->name, founder_name) == 0 && meta->size == GOSSIP_EPOCH_SIZE &&
+        meta->bytes != NULL)
+        memcpy(node->goals.readiness.founding_epoch, meta->bytes, GOSSIP_EPOCH_SIZE);
+}
+
+/* The record names the epoch. A restored node opens another one, and so never counts as a founder
+ * again, even when the evidence of the restore is gone. */
+struct gossip_record readiness_become_founder(struct gossip_node *node)
+{
+    node->goals.readiness.is_founder = true;
+    return (struct gossip_record){
+        .kind = GOSSIP_RECORD_META,
+        .as.meta = {.name = founder_name,
+                    .bytes = node->authors.items[node->self]->stored.epoch,
+                    .size = GOSSIP_EPOCH_SIZE}};
 }
 
 void readiness_start(struct gossip_node *node, bool is_offline)
@@ -401,6 +421,9 @@ void readiness_start(struct gossip_node *node, bool is_offline)
     own->stage = own->saved == FILL_UNKNOWN ? FILL_NEW : own->saved;
     own->supply = node->lasting.supply;
     own->is_offline = is_offline;
+    own->is_founder =
+        !tally.has_met && memcmp(own->founding_epoch, node->authors.items[node->self]->stored.epoch,
+                                 GOSSIP_EPOCH_SIZE) == 0;
     if (is_offline || own->stage == FILL_NEVER)
         own->supply = own->stage == FILL_BEGUN ? SUPPLY_LACKING : SUPPLY_SETTLED;
     else if (own->supply == SUPPLY_SETTLED)

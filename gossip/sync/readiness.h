@@ -12,6 +12,9 @@
 void readiness_load(struct gossip_node *node, const struct gossip_meta_record *meta);
 void readiness_start(struct gossip_node *node, bool is_offline);
 
+/* Notes that this new node has created its cluster. Returns the record to save for later starts. */
+struct gossip_record readiness_become_founder(struct gossip_node *node);
+
 /* Writes our stage into the nonce of an exchange, and reads that of a peer. */
 void readiness_tell(const struct gossip_node *node, const struct peer *peer,
                     uint8_t exchange[GOSSIP_NONCE_SIZE]);

@@ -2,8 +2,8 @@
 
 #include "store/sqlite/schema.h"
 
-/* To make a new version, add the step to it at the end. Never change an existing step: there are
- * files of those versions. */
+/* To make a new version, add the step to it at the end. Never change the tables that an existing
+ * step makes: there are files of those versions. */
 static const struct migration own_steps[] = {
     /* In version 1 nothing could be published once. */
     {1, "CREATE TABLE onces (\n"
@@ -68,8 +68,14 @@ static const struct migration own_steps[] = {
         "    PRIMARY KEY (space, key)\n"
         ") STRICT;\n"
         "CREATE INDEX onces_by_delivery ON onces (delivery)"},
-    /* Rows may be packed from now on. The node packs the old ones while it runs. */
-    {5, "PRAGMA writable_schema = ON;\n"
+    /* Rows may be packed from now on. The node packs the old ones while it runs.
+     *
+     * A node that has events and has never met a peer was ready. Without the stage FILL_DONE it
+     * would now count as new, and wait for the nodes that it joins. */
+    {5, "INSERT OR IGNORE INTO meta SELECT 'stage', 3\n"
+        "    WHERE EXISTS (SELECT 1 FROM authors WHERE have > 0) AND NOT EXISTS (SELECT 1 FROM "
+        "peers);\n"
+        "PRAGMA writable_schema = ON;\n"
         "UPDATE sqlite_schema SET sql = 'CREATE TABLE mentions (\n"
         "    -- Which author (number) each author named as its 1st, 2nd, 3rd ...\n"
         "    -- From 2^31 on, a number begins a packed set of authors.\n"

@@ -22,9 +22,10 @@ RELEASE = os.path.abspath(sys.argv.pop(2))
 VERSION = sys.argv.pop(2)
 IS_FIRST = VERSION == "0.1.0"
 IS_BEFORE_THIRD = VERSION in ("0.1.0", "0.2.0")
+IS_BEFORE_FOURTH = IS_BEFORE_THIRD or VERSION == "0.3.0"
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from fixture import GOSSIP, NO, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
+from fixture import GOSSIP, NO, OK, OWN_ADDRESS, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
 from set_back import put_back, set_back  # pylint: disable=wrong-import-position
 
 MANY = 3000
@@ -209,7 +210,35 @@ class ReleaseSecondTest(EitherWay, TogetherFixture):
     first, second = GOSSIP, RELEASE
 
 
+class LoneNodeTest(TogetherFixture):
+    @unittest.skipIf(IS_FIRST, "0.1.0 has no values")
+    def test_stays_as_ready_as_it_was(self):
+        """It has written, and the server in its --join has never run."""
+        options = ["--join", OWN_ADDRESS.replace(":0", ":9"), "--alone-after", "1ms"]
+        a = self.member("a", RELEASE, options=options)
+        a.run("put", "k", "v")
+        a.command = GOSSIP
+        for _ in range(2):
+            a.stop()
+            a.start(options=options)
+            a.wait_ready()
+            problems = gossip("status", "--dir", a.directory, "--exit-code").err
+            self.assertEqual("no-values" not in problems, IS_BEFORE_FOURTH, problems)
+
+
 class RightsTest(TogetherFixture):
+    @unittest.skipIf(IS_BEFORE_FOURTH, "the release knows no limited members")
+    def test_limited_member(self):
+        a = self.member("a", GOSSIP)
+        old = self.member("old", RELEASE, a)
+        wait_until(lambda: any(peer["version"] for peer in a.lines("peers")), "its version is known")
+        line = a.run("invite", "--writes", "shop/").strip()
+        self.check(gossip("join", line, "--dir", self.path("shop"), "--name", "shop", command=RELEASE), OK)
+        self.start(self.path("shop"), command=RELEASE)
+        self.assertEqual(gossip("put", "--dir", self.path("shop"), "shop/till", "9").code, OK)
+        self.assert_agree([a, old], {"shop": 1})
+
+    @unittest.skipUnless(IS_BEFORE_FOURTH, "the release knows limited members")
     def test_limits_need_new_nodes(self):
         a = self.member("a", GOSSIP)
         old = self.member("old", RELEASE, a)
@@ -505,7 +534,7 @@ class RetentionTest(TogetherFixture):
 
     @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
     def test_owner_returns_as_release(self):
-        """A snapshot brings the owner's old version back, which reads no lists. It gets its floor after an upgrade."""
+        """A snapshot brings the owner's old version back. Before 0.4.0 it reads no lists, and gets its floor after an upgrade."""
         options = ["--period", "50"]
         a, b, files = self.mend_and_prune(RELEASE, GOSSIP)
         clock = b.clock()
@@ -513,11 +542,12 @@ class RetentionTest(TogetherFixture):
         put_back(a.directory, files)
         a.command = RELEASE
         a.start(b, options=options)
-        wait_until(lambda: "too-old" in b.run("peers"), "b says that a needs an upgrade")
-        self.assertEqual(b.clock(), clock)
-        a.stop()
-        a.command = GOSSIP
-        a.start(b, options=options)
+        if IS_BEFORE_FOURTH:
+            wait_until(lambda: "too-old" in b.run("peers"), "b says that a needs an upgrade")
+            self.assertEqual(b.clock(), clock)
+            a.stop()
+            a.command = GOSSIP
+            a.start(b, options=options)
         a.run("wait", "in-step")
         a.run("wait", "received", a.publish("after the floor"))
         self.assertEqual([event["data"] for event in b.lines("log")], ["after the floor"])

@@ -662,6 +662,7 @@ static void wrong_options_are_refused(struct story *story)
     struct gossip_saver short_saver = {&short_ops};
     const struct gossip_options rows[] = {
         {.flags = 1 << 30},
+        {.joins = &(struct gossip_address){.ip = {[15] = 1}}, .join_count = 1}, /* No port. */
         {.rate_max = GOSSIP_RATE_LEAST - 1},
         {.saver = &short_saver},
         {.retention = &unknown},

@@ -13,6 +13,8 @@
 #include "cmd/server/api/stream.h"
 #include "cmd/server/api/wait.h"
 
+enum { STARTING_MS = 60000 };
+
 int api_create(const struct api_options *options, struct api **ret_api)
 {
     struct api *api = malloc(sizeof(*api));
@@ -23,6 +25,7 @@ int api_create(const struct api_options *options, struct api **ret_api)
         (struct api){.options = *options,
                      .pruner = pruner_make(options->gossip, gossip_system_time(), &options->keep),
                      .start_ms = now_wall_ms(),
+                     .starting_until_ms = now_ms() + STARTING_MS,
                      .live = live_create()};
     if (!api->live) {
         free(api);
@@ -44,6 +47,14 @@ void api_destroy(struct api *api)
     names_destroy(api->names[1].names);
     live_destroy(api->live);
     free(api);
+}
+
+bool api_is_starting(const struct api *api)
+{
+    struct gossip_start start;
+
+    gossip_start_state(api->options.gossip, &start);
+    return start.state != GOSSIP_START_READY && now_ms() < api->starting_until_ms;
 }
 
 bool api_stop_asked(const struct api *api)
@@ -259,8 +270,12 @@ static void handle_subject(struct api *api, api_handler *handle, const struct ap
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
 }
 
-/* Turns the lines of an answer into one array of JSON. */
-static void answer_array(struct api_response *response)
+bool api_wants_array(const struct api_request *request)
+{
+    return strcmp(request->route->path, request->path) != 0;
+}
+
+void api_make_array(struct api_response *response)
 {
     struct text lines = response->body;
 
@@ -274,7 +289,7 @@ static void answer_array(struct api_response *response)
         text_add(&response->body, "]\n");
         text_clear(&lines);
     }
-    api_answer_as(response, API_JSON);
+    response->type = API_JSON;
 }
 
 void api_handle(struct api *api, const struct api_request *request,
@@ -288,7 +303,7 @@ void api_handle(struct api *api, const struct api_request *request,
     routed.route = route_find(request, false, ret_response);
     if (!routed.route)
         return;
-    is_array = strcmp(routed.route->path, request->path) != 0;
+    is_array = api_wants_array(&routed);
     routed.plain = request->plain && !is_array;
     api->asker = request->asker;
     if (request->asker > routed.route->least) {
@@ -311,8 +326,10 @@ void api_handle(struct api *api, const struct api_request *request,
     } else {
         api_handle_publish(api, &routed, ret_response);
     }
-    if (is_array && ret_response->status == 200)
-        answer_array(ret_response);
+    if (is_array && routed.route->handle && ret_response->status == 200) {
+        api_make_array(ret_response);
+        api_answer_as(ret_response, API_JSON);
+    }
     if (ret_response->notice.size == 0 && checked.notice.size > 0)
         text_add(&ret_response->notice, checked.notice.data);
     api_response_clear(&checked);

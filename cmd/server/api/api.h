@@ -190,6 +190,9 @@ int api_prune_timeout_ms(const struct api *api);
 /* Call this at the start and after each gossip_run(). It notes rates, and when events arrive. */
 void api_note_turn(struct api *api);
 
+/* Whether the node holds writes back because it has started within the last minute. */
+bool api_is_starting(const struct api *api);
+
 /* Whether a request has asked the node to stop. */
 bool api_stop_asked(const struct api *api);
 

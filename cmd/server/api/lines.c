@@ -17,6 +17,7 @@ struct api_lines {
     struct api *api;
     bool full; /* Show authors with all their digits. */
     bool has_puts;
+    bool is_array;
     uint64_t received_by;
     size_t count;             /* Lines accepted for publishing. */
     size_t done;              /* Results so far. */
@@ -51,6 +52,7 @@ void api_lines_answer(struct api_response *response, bool plain)
     struct api_lines *lines = response->lines;
     const struct names *names = api_names(lines->api, lines->full, FOLD_NONE);
 
+    plain = plain && !lines->is_array;
     *response = (struct api_response){.status = 200, .exit_code = EXIT_OK};
     response->type = plain ? API_TEXT : API_LINES;
     response->body.failed = !names;
@@ -66,6 +68,8 @@ void api_lines_answer(struct api_response *response, bool plain)
     }
     if (lines->refused.status != 0)
         add_failure(lines, &lines->refused, GOSSIP_OK, lines->count + 1, response);
+    if (lines->is_array && !response->body.failed)
+        api_make_array(response);
     if (response->body.failed)
         api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
                          "there is no memory to tell which events were written",
@@ -128,8 +132,10 @@ static bool begin(struct api *api, const struct api_request *request, size_t cou
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
         return false;
     }
-    *response->lines = (struct api_lines){
-        .api = api, .full = api_is_set(request, "full"), .received_by = response->received_by};
+    *response->lines = (struct api_lines){.api = api,
+                                          .full = api_is_set(request, "full"),
+                                          .is_array = api_wants_array(request),
+                                          .received_by = response->received_by};
     return true;
 }
 

@@ -86,7 +86,7 @@ int lobby_next(struct lobby *lobby, unsigned connections)
     if (now >= lobby->look_ms + LOOK_MS)
         look(lobby, now);
     for (;;) {
-        if (connections < rules->places)
+        if (connections < rules->places || lobby->is_patient)
             lobby->stuck_ms = 0;
         for (size_t i = 0; i < lobby->count; i++)
             if (connections <

@@ -23,8 +23,9 @@ struct lobby {
     int listener; /* The caller closes it. */
     const struct lobby_rules *rules;
     struct share *share;
-    bool has_queue; /* The listener may have connections: see hangups_next(). */
-    bool is_paused; /* There was no descriptor at the last try. */
+    bool has_queue;  /* The listener may have connections: see hangups_next(). */
+    bool is_paused;  /* There was no descriptor at the last try. */
+    bool is_patient; /* The caller knows that places will get free, so the time does not count. */
     unsigned stuck_ms;
     uint64_t look_ms;
     size_t count;

@@ -41,7 +41,8 @@ static const struct {
      "standing:string,epochs:[{@epoch}],cuts:[{@cut}],"
      "held:[{dot:string,waits_for:string}],peers:<integer>,progress:string,outruns_budget:boolean,"
      "alarms:[string],keys:integer|null,conflicts:integer|null,strangers:[{@stranger}],"
-     "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,"
+     "restorable:boolean,leaving:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>"
+     ","
      "disk:Disk|null,floor:Floor,"
      "pruning:{keep_ms?:integer,keep_bytes?:integer,keep_events?:integer,why?:string,"
      "waits_for:[Holder]},renewals:integer,renewals_held:integer,transport?:<integer>,joins?:[{@"
@@ -211,6 +212,9 @@ static void put_route(struct text *text, const struct route *route, bool with_ot
                                         [ROUTE_LIST] = API_LINES,
                                         [ROUTE_BYTES] = API_BYTES,
                                         [ROUTE_TEXT] = "text/plain"};
+    /* A batch that fails in part answers with the result of each line. */
+    bool has_results = !route->handle && route->answer && route->answer[0] == '[';
+    const char *error = has_results ? "Error|[Written|Error]" : "Error";
     char method[8] = "";
 
     for (size_t i = 0; route->method[i]; i++)
@@ -231,7 +235,7 @@ static void put_route(struct text *text, const struct route *route, bool with_ot
                     : "The answer.",
                 types[route->form], route->answer, with_other_type ? route->other_type : NULL);
     put_content(text, "default", "What is wrong, and what to do.",
-                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : "Error", NULL);
+                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : error, NULL);
     json_close(text);
     json_close(text);
 }
@@ -239,18 +243,34 @@ static void put_route(struct text *text, const struct route *route, bool with_ot
 /* Generated clients cannot read lines. */
 static void put_array(struct text *text, struct route route)
 {
-    char path[32];
     char name[32];
     char shape[128];
 
-    snprintf(path, sizeof(path), "%s" ROUTE_ARRAY, route.path);
     snprintf(name, sizeof(name), "%sArray", route.name);
     snprintf(shape, sizeof(shape), "[%s]", route.answer);
     route.name = name;
     route.answer = shape;
     route.form = ROUTE_JSON;
-    json_open(text, path);
     put_route(text, &route, true);
+}
+
+static void put_arrays(struct text *text)
+{
+    const char *opened = NULL;
+    char path[32];
+
+    for (const struct route *route = routes; route < routes + route_count; route++) {
+        if (route->form != ROUTE_LIST)
+            continue;
+        if (!opened || strcmp(opened, route->path) != 0) {
+            if (opened)
+                json_close(text);
+            opened = route->path;
+            snprintf(path, sizeof(path), "%s" ROUTE_ARRAY, opened);
+            json_open(text, path);
+        }
+        put_array(text, *route);
+    }
     json_close(text);
 }
 
@@ -274,9 +294,7 @@ static void describe(struct text *ret_text, bool with_other_types)
         if (route + 1 == routes + route_count || strcmp(route->path, route[1].path) != 0)
             json_close(ret_text);
     }
-    for (const struct route *route = routes; route < routes + route_count; route++)
-        if (route->form == ROUTE_LIST)
-            put_array(ret_text, *route);
+    put_arrays(ret_text);
     json_close(ret_text);
     json_open(ret_text, "components");
     json_open(ret_text, "schemas");

@@ -7,6 +7,7 @@
 
 #include "cmd/answers/names.h"
 #include "cmd/args/token.h"
+#include "cmd/server/api/routes.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
@@ -62,9 +63,12 @@ struct api_fault api_publish_fault(const struct api *api, int error)
             "this node is limited, and may not write that; the event was not written",
             "`gossip members` shows what each member may write"};
     case GOSSIP_ERR_LEFT:
-        return (struct api_fault){409, EXIT_NO,
-                                  "this node has left the cluster; the event was not written",
-                                  "write at another node, or make a new one with `gossip join`"};
+        return (struct api_fault){
+            409, EXIT_NO,
+            host_is_leaving(api->options.gossip)
+                ? "this node is leaving the cluster; the event was not written"
+                : "this node has left the cluster; the event was not written",
+            "write at another node, or make a new one with `gossip join`"};
     case GOSSIP_ERR_LIMIT:
         return (struct api_fault){507, EXIT_NO,
                                   "a limit of the protocol was reached; the event was not written",
@@ -244,7 +248,7 @@ static void await_result(struct api *api, const struct api_request *request, int
 
 static bool is_batch(const struct api_request *request)
 {
-    return strcmp(request->path, "/v1/values") == 0;
+    return strcmp(request->route->path, "/v1/values") == 0;
 }
 
 static void publish(struct api *api, const struct api_request *request,

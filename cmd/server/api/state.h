@@ -49,7 +49,8 @@ struct api {
     int failed; /* The error that has stopped the node. */
     bool stop_asked;
     bool refuses_publications;
-    uint64_t start_ms; /* About when the process started, by the wall clock. */
+    uint64_t start_ms;          /* About when the process started, by the wall clock. */
+    uint64_t starting_until_ms; /* See api_is_starting(). */
     struct live *live;
     struct census census;
     struct names_cache names[2]; /* As usual, and with all digits. */
@@ -91,6 +92,10 @@ void api_refuse_method(const char *allow, struct api_response *response);
 void api_answer_as(struct api_response *response, const char *type);
 void api_answer(struct api_response *response, bool plain);
 void api_answer_lines(struct api_response *response, bool plain);
+
+/* Whether the request asks for one array of JSON; and turns the lines of an answer into that. */
+bool api_wants_array(const struct api_request *request);
+void api_make_array(struct api_response *response);
 
 /* Answers with the node's clock. token may be NULL. */
 void api_answer_clock(const struct subject *subject, const char *token, bool plain,

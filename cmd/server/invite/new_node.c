@@ -10,6 +10,7 @@
 
 #include "cmd/base/text.h"
 #include "gossip/base/crypto.h"
+#include "gossip/library/host.h"
 
 /* Fails if the directory has a node or parts of one. */
 static int check_empty(const struct new_node *node)
@@ -91,6 +92,8 @@ static int make_store(const struct new_node *node, bool *ret_created)
     }
     *ret_created = true;
     error = directory_start(directory->path, options, &complaint, NULL, &gossip);
+    if (error == GOSSIP_OK && node->cluster && (error = host_found_cluster(gossip)) < 0)
+        complaint_set(&complaint, error, "%s: %s", node->verb, host_store_explanation(gossip));
     gossip_destroy(gossip);
     gossip_store_close(options.store);
     return complain_of(error, &complaint);

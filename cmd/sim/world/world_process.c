@@ -359,6 +359,17 @@ static void add_machine(struct world_node *node, struct gossip_options *options)
         checker_rebooted(world->checker, node->number);
 }
 
+/* Does for the first node what `gossip init` does. That matters only if the node joins others. */
+static int found_cluster(struct world_node *node, const struct gossip_options *options)
+{
+    bool is_first = node->number == 0 && !node->has_started;
+
+    node->has_started = true;
+    if (!is_first || node->config == NULL || options->join_count + options->joins_awaited == 0)
+        return GOSSIP_OK;
+    return host_found_cluster(node->gossip);
+}
+
 void world_start(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
@@ -436,6 +447,11 @@ void world_start(struct world *world, unsigned number)
     }
     if (error < 0) {
         node->gossip = NULL;
+        world_died(node, "cannot start", error, node->store->ops->explain(node->store));
+        return;
+    }
+    error = found_cluster(node, &options);
+    if (error < 0) {
         world_died(node, "cannot start", error, node->store->ops->explain(node->store));
         return;
     }

@@ -154,6 +154,7 @@ struct world_node {
     char *config;                /* As in world_configure(); NULL: it is a bare node. */
     struct world_server *server; /* Of its process; NULL if that is a bare node. */
     bool has_cluster_key;
+    bool has_started;          /* At least once. */
     struct world_name inviter; /* Empty: it was not invited. */
     unsigned *named;           /* As in world_point_name(); NULL: its name is its own. */
     size_t named_count;
