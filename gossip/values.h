@@ -44,6 +44,14 @@ int gossip_resume(struct gossip *gossip, const char *cursor);
 /* The greatest ttl_ms: ten years. */
 #define GOSSIP_TTL_MAX_MS (UINT64_C(3650) * 86400000)
 
+/* When a put or delete is to be written. The node judges that by the events that it holds, so a
+ * condition is no lock: two nodes can both succeed, and the key then has a conflict. */
+enum gossip_condition {
+    GOSSIP_ALWAYS,
+    GOSSIP_IF_UNCHANGED, /* The key still has the context of the publication. */
+    GOSSIP_IF_ABSENT,    /* The key has no value. Only for a put without a context. */
+};
+
 /* An event to be written. Leave at zero what you do not need. Everything is copied. */
 struct gossip_publication {
     size_t size;      /* sizeof(struct gossip_publication) */
@@ -71,18 +79,22 @@ struct gossip_publication {
      * event, as gossip_received_by() counts them. Results of later publications may overtake it. */
     uint64_t received_by;
     uint64_t timeout_ms; /* How long it waits for them after the commit; 0: 10 s. At most a day. */
+    /* An enum gossip_condition. If it does not hold, nothing is written, and the result is STALE.
+     * It goes with neither seen nor fails_over. A repeated once succeeds whatever the condition. */
+    uint64_t condition;
 };
 
 /*
  * Like gossip_publish(). To change a value, read it, and hand its context back: if somebody else
- * has written the key meanwhile, both values are kept. INVALID (publication, its key, times, seen
+ * has written the key meanwhile, both values are kept. With GOSSIP_IF_UNCHANGED you get STALE
+ * instead, and can read again. INVALID (publication, its key, times, condition, seen
  * or context; or a key, and the store has no table), FOREIGN (seen or context is of another cluster
  * or a newer version), and the errors of gossip_publish_once().
  *
  * The result can have four more errors, after which there is no event. NOT_FOUND: seen or context
- * names an event that is not here yet; try again later. INDEXING: try again later. STALE: more than
- * GOSSIP_BESIDE_MAX writes of the key are unknown to the writer; read again. INVALID: the context
- * belongs to another key.
+ * names an event that is not here yet; try again later. INDEXING: try again later. STALE: the
+ * condition does not hold, or more than GOSSIP_BESIDE_MAX writes of the key are unknown to the
+ * writer; read again. INVALID: the context belongs to another key.
  *
  * The result UNCONFIRMED is no failure to write: the event is durable here under its dot, and still
  * spreads, but timeout_ms is over. gossip_received_by() tells how many have it. To wait again,

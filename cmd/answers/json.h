@@ -49,6 +49,9 @@ struct json_values {
     char *key; /* Only of a line that is to be loaded. */
 };
 
+/* Returns the node's own author from an answer of json_status(), the caller's to free; or NULL. */
+char *json_read_author(const char *data, size_t size);
+
 /* Reads an answer of json_values(). Returns false if it is not valid, or without memory. Clear
  * ret_values in either case. */
 bool json_read_values(const char *data, size_t size, struct json_values *ret_values);

@@ -248,6 +248,15 @@ static char *copy_string(const json_t *object, const char *name)
     return text ? strdup(text) : NULL;
 }
 
+char *json_read_author(const char *data, size_t size)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    char *author = copy_string(object, "author");
+
+    json_decref(object);
+    return author;
+}
+
 static bool read_value(const json_t *object, struct json_value *ret_value)
 {
     struct json_event event = {0};

@@ -16,7 +16,7 @@ enum exit_code {
     EXIT_USAGE = 2,         /* The command line is not understood. */
     EXIT_NO_NODE = 3,       /* No node runs on the directory. */
     EXIT_TIMED_OUT = 4,     /* No answer in time. */
-    EXIT_CONFLICT = 5,      /* The key has several values. */
+    EXIT_CONFLICT = 5,      /* The key has several values, or fails a condition. */
     EXIT_MISSED = 6,        /* A reader has missed events or changes. */
     EXIT_DAMAGED = 65,      /* Stored data contradicts itself. */
     EXIT_MEMORY = 71,       /* No memory or no descriptors left. */

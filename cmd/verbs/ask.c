@@ -123,7 +123,11 @@ static void complain_of_answer(const char *data, size_t size, int status)
     struct text message = {0};
 
     if (json_read_error(data, size, &message) && !message.failed)
-        complain("%s", message.data);
+        complain("%s%s",
+                 status == 400 && strstr(message.data, " is not known; nothing was done")
+                     ? "the node is older than this command, so upgrade it: "
+                     : "",
+                 message.data);
     else
         complain("the node refused, and did not say why (HTTP status %d); look at its log", status);
     text_clear(&message);

@@ -124,7 +124,7 @@ const struct command command_get = {
         "line for each, the newest first, and exits with 5. If all are equal, only --json does\n"
         "that. Without a value it exits with 1.\n"
         "\n"
-        "To change a value, take the context from --json and give it to `gossip put`.\n",
+        "To change a value, take the context from --json and give it to `gossip put --if-match`.\n",
     .json = "one object: key, count, values (each with dot, time, hlc, perhaps ttl_ms, and data or "
             "data_base64), perhaps concurrent_delete, and context; also if there is no value",
     .options = get_options,

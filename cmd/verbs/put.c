@@ -13,6 +13,8 @@ struct writing {
     struct ask question;
     const char *file; /* Has the value; or NULL. */
     const char *context;
+    const char *if_match; /* A context too. */
+    bool if_absent;
     const char *seen;
     const char *once;
     const char *prefix; /* Delete all keys that begin with it; or NULL. */
@@ -34,7 +36,8 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     struct text context = {0};
     struct text seen = {0};
     struct text value = {0};
-    enum exit_code code = input_read_token(writing->context, &context);
+    enum exit_code code =
+        input_read_token(writing->if_match ? writing->if_match : writing->context, &context);
 
     if (code == EXIT_OK)
         code = input_read_token(writing->seen, &seen);
@@ -51,6 +54,10 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     question.unsure = writing->once ? "the key may or may not be changed: repeat the same call"
                                     : "the key may or may not be changed: look with `gossip get`";
     ask_add(&question, "key", key);
+    ask_add(&question, "if",
+            writing->if_match    ? "unchanged"
+            : writing->if_absent ? "absent"
+                                 : NULL);
     ask_add(&question, "once", writing->once);
     ask_add_number(&question, "ttl_ms", writing->ttl_ms);
     ask_add(&question, "failover", writing->fails_over ? "1" : NULL);
@@ -62,8 +69,27 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     return code;
 }
 
+static bool check_condition(const struct writing *writing)
+{
+    struct command_line *line = writing->line;
+
+    if (!writing->if_match && !writing->if_absent)
+        return true;
+    if (writing->context || (writing->if_match && writing->if_absent))
+        command_line_refuse(line, "give only one of --context, --if-match and --if-absent");
+    else if (writing->seen || writing->fails_over)
+        command_line_refuse(line, "a condition goes with neither --seen nor --failover");
+    else if (writing->if_match && !*writing->if_match)
+        command_line_refuse(line, "--if-match is empty; take the context from `gossip get --json`");
+    return !line->ended;
+}
+
 static enum exit_code check_node(const struct writing *writing)
 {
+    if (!check_condition(writing))
+        return writing->line->code;
+    if (writing->if_match || writing->if_absent)
+        return ask_check_option(writing->line->directory, "conditions");
     if (writing->question.received_by > 0)
         return ask_check_option(writing->line->directory, "--received-by");
     return writing->ttl_ms > 0 ? ask_check_option(writing->line->directory, "--ttl") : EXIT_OK;
@@ -155,8 +181,8 @@ static bool check_prefix(struct writing *writing)
     if (writing->is_all != !*writing->prefix)
         command_line_refuse(line,
                             "give either a --prefix that is not empty, or --all for all keys");
-    else if (writing->context || writing->seen || writing->once)
-        command_line_refuse(line, "--context, --seen and --once are for one key");
+    else if (writing->context || writing->if_match || writing->seen || writing->once)
+        command_line_refuse(line, "--context, --if-match, --seen and --once are for one key");
     return !line->ended && keyed_check_prefix(line, writing->prefix);
 }
 
@@ -179,6 +205,8 @@ static enum exit_code run_delete(struct command_line *line)
 
 /* clang-format off */
 #define WRITING_OPTIONS \
+    {.name = "if-match", OPTION_TEXT(struct writing, if_match), .value = "C", .since = 5, \
+     .text = "write only if the key still has the context C at this node, else exit with 5"}, \
     {.name = "context", OPTION_TEXT(struct writing, context), .value = "C", \
      .text = "replace only the values that `gossip get` showed with this context; @FILE reads it " \
              "from a file"}, \
@@ -207,6 +235,10 @@ static const struct command_option put_options[] = {
      .value = "TIME",
      .text = "delete this value once a node has held it for so long, such as 30s; put it again to "
              "renew it. This is no lease: it may stay longer"},
+    {.name = "if-absent",
+     OPTION_FLAG(struct writing, if_absent),
+     .since = 5,
+     .text = "write only if the key has no value at this node, else exit with 5"},
     WRITING_OPTIONS,
     {.name = NULL},
 };
@@ -238,9 +270,10 @@ const struct command command_put = {
         "the value is standard input, byte for byte. KEY has 1 to 256 bytes of UTF-8. Needs a\n"
         "running node.\n",
     .notes =
-        "Without --context, the value replaces all values of KEY that the node holds, also one\n"
-        "that came after you looked. To change a value that you have read, give its context: if\n"
-        "somebody else has written meanwhile, both values stay, and `gossip get` shows them.\n",
+        "A plain put replaces all values of KEY that the node holds, also one that came after you\n"
+        "looked. To change a value that you have read, give its context to --if-match, and read\n"
+        "again after the exit code 5. With --context both values would stay instead. A condition\n"
+        "is no lock: writes at two nodes can both succeed, and `gossip get` then shows both.\n",
     .json = "{\"dot\":\"n1:3\"}; with --once, \"repeated\":true if it was there; with "
             "--received-by, \"received_by\":2",
     .options = put_options,
@@ -250,7 +283,8 @@ const struct command command_put = {
                 "  gossip put --dir n1 -- degrees -5\n"
                 "  gossip put --dir n1 --ttl 30s here/web1 10.0.0.7\n"
                 "  context=$(gossip get --dir n1 --json cart/ann | jq -r .context)\n"
-                "  gossip put --dir n1 --context \"$context\" cart/ann 'book, pen'\n",
+                "  gossip put --dir n1 --if-match \"$context\" cart/ann 'book, pen'\n"
+                "  gossip put --dir n1 --if-absent seat/17 taken\n",
     .run = run_put,
 };
 

@@ -1,19 +1,27 @@
 #include "cmd/args/command.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/args/when.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/base/now.h"
 #include "cmd/base/output.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/merge_tool.h"
 #include "gossip/base/least.h"
+
+/* How old equal values must be before resolve writes them once more. Their writer goes first. */
+enum { OWN_AGE_MS = 2000, OWN_SPREAD_MS = 1000, OTHER_AGE_MS = 5000, OTHER_SPREAD_MS = 5000 };
+enum { LOOK_MS = 100 };
 
 struct resolving {
     struct command_line *line;
     struct ask question;
     struct merge_tool tool;
     bool with_base;
+    bool has_changed; /* The values have changed during the wait, so all begins again. */
 };
 
 static const char *users_editor(void)
@@ -109,7 +117,73 @@ static enum exit_code write_merged(const struct resolving *resolving,
     return code;
 }
 
-static enum exit_code resolve(const struct resolving *resolving, const struct json_values *values)
+static enum exit_code read_values(const struct resolving *resolving, struct json_values *ret_values)
+{
+    struct text answer = {0};
+    enum exit_code code = keyed_get(resolving->question, resolving->line->directory,
+                                    resolving->tool.key, &answer, ret_values);
+
+    text_clear(&answer);
+    return code;
+}
+
+static bool repeats_all(const struct json_values *values, const struct text *merged)
+{
+    for (size_t i = 0; i < values->count; i++)
+        if (values->items[i].size != merged->size ||
+            (merged->size > 0 && memcmp(values->items[i].data, merged->data, merged->size) != 0))
+            return false;
+    return true;
+}
+
+/* Draws how long it takes until value is old enough. */
+static enum exit_code draw_wait(const struct resolving *resolving, const struct json_value *value,
+                                uint64_t *ret_wait_ms)
+{
+    struct gossip_time *time = gossip_system_time();
+    struct text status = {0};
+    enum exit_code code =
+        ask(&(struct ask){.method = "GET", .path = "/v1/status", .answer = &status},
+            resolving->line->directory);
+    char *author = code == EXIT_OK ? json_read_author(status.data, status.size) : NULL;
+    size_t size = strcspn(value->dot, ":");
+    bool is_own = author && strlen(author) == size && memcmp(author, value->dot, size) == 0;
+    uint64_t now = now_wall_ms();
+    uint64_t written_ms;
+    uint64_t age_ms;
+    uint32_t lot;
+
+    if (time->ops->random(time, (uint8_t *)&lot, sizeof(lot)) < 0)
+        lot = (uint32_t)now; /* It only has to differ between the nodes. */
+    if (when_read(value->time, now, &written_ms) != NULL || written_ms > now)
+        written_ms = now;
+    age_ms = is_own ? OWN_AGE_MS + lot % OWN_SPREAD_MS : OTHER_AGE_MS + lot % OTHER_SPREAD_MS;
+    *ret_wait_ms = age_ms - least(age_ms, now - written_ms);
+    free(author);
+    text_clear(&status);
+    return code;
+}
+
+/* Nodes that resolve one conflict at the same time write equal values, which conflict again. If all
+ * resolved those at once, that would never end. So each waits whether another one does it. */
+static enum exit_code await_others(struct resolving *resolving, const struct json_values *values)
+{
+    uint64_t wait_ms;
+    enum exit_code code = draw_wait(resolving, &values->items[0], &wait_ms);
+    uint64_t end_ms = now_ms() + wait_ms;
+
+    while (code == EXIT_OK && !resolving->has_changed && now_ms() < end_ms) {
+        struct json_values present = {0};
+
+        poll(NULL, 0, (int)least(LOOK_MS, timeout_until(end_ms)));
+        code = read_values(resolving, &present);
+        resolving->has_changed = code == EXIT_OK && strcmp(present.context, values->context) != 0;
+        json_values_clear(&present);
+    }
+    return code;
+}
+
+static enum exit_code resolve(struct resolving *resolving, const struct json_values *values)
 {
     struct text text = {0};
     enum exit_code code;
@@ -137,7 +211,9 @@ static enum exit_code resolve(const struct resolving *resolving, const struct js
         code = merge_three_way(&resolving->tool, values, &text);
     else
         code = merge_tool_run(&resolving->tool, values->items, values->count, &text);
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && repeats_all(values, &text))
+        code = await_others(resolving, values);
+    if (code == EXIT_OK && !resolving->has_changed)
         code = write_merged(resolving, values, &text);
     text_clear(&text);
     return code;
@@ -171,18 +247,20 @@ static bool read_options(struct resolving *resolving)
 static enum exit_code run_resolve(struct command_line *line)
 {
     struct resolving resolving = {.line = line, .question = {.retry_ms = ASK_RETRY_MS}};
-    struct json_values values = {0};
-    struct text answer = {0};
     enum exit_code code;
 
     if (!read_options(&resolving))
         return line->code;
     ask_add(&resolving.question, "base", resolving.with_base ? "1" : NULL);
-    code = keyed_get(resolving.question, line->directory, resolving.tool.key, &answer, &values);
-    text_clear(&answer);
-    if (code == EXIT_OK)
-        code = resolve(&resolving, &values);
-    json_values_clear(&values);
+    do {
+        struct json_values values = {0};
+
+        resolving.has_changed = false;
+        code = read_values(&resolving, &values);
+        if (code == EXIT_OK)
+            code = resolve(&resolving, &values);
+        json_values_clear(&values);
+    } while (resolving.has_changed);
     return code;
 }
 
@@ -218,6 +296,9 @@ const struct command command_resolve = {
     .notes = "If COMMAND fails or gives no value, nothing is written (exit code 1). A value that\n"
              "somebody writes meanwhile stays. If KEY has only one value, COMMAND is not run.\n"
              "If all values have a ttl, the merged one gets the longest.\n"
+             "\n"
+             "If all values equal the merged one, resolve waits up to 10 seconds, because another\n"
+             "node may be resolving them too. It is still best to let only one node resolve.\n"
              "\n"
              "The files are in a private directory in TMPDIR, and are removed afterwards.\n",
     .json = "{\"dot\":\"n1:3\"}; with \"unchanged\":true if there was only one value",

@@ -42,7 +42,7 @@ const char *gossip_strerror(int error)
     case GOSSIP_ERR_INDEXING:
         return "the node is still listing the keys of its events; try again";
     case GOSSIP_ERR_STALE:
-        return "the key was written too often since it was read; read it again";
+        return "the key has changed since it was read; read it again";
     case GOSSIP_ERR_LEFT:
         return "this node has left its cluster";
     case GOSSIP_ERR_RENEWED:

@@ -61,13 +61,24 @@ static size_t bytes_of(const struct publication *publication)
     return publication->size + entries * sizeof(struct token_entry);
 }
 
+static bool condition_fits(const struct gossip_publication *given)
+{
+    if (given->condition == GOSSIP_ALWAYS)
+        return true;
+    if (given->key == NULL || given->seen != NULL || given->fails_over)
+        return false;
+    if (given->condition == GOSSIP_IF_ABSENT)
+        return given->context == NULL && !given->deletes;
+    return given->condition == GOSSIP_IF_UNCHANGED && given->context != NULL;
+}
+
 static int check(const struct gossip *gossip, const struct gossip_publication *given)
 {
     unsigned abilities = gossip->options.store->ops->abilities;
 
     if (given->once_size > GOSSIP_ONCE_MAX || (given->once == NULL) != (given->once_size == 0) ||
         (given->data_size > 0 && given->deletes) || given->ttl_ms > GOSSIP_TTL_MAX_MS ||
-        given->timeout_ms > TIMEOUT_MAX_MS ||
+        given->timeout_ms > TIMEOUT_MAX_MS || !condition_fits(given) ||
         (given->ttl_ms > 0 && (given->key == NULL || given->deletes)))
         return GOSSIP_ERR_INVALID;
     if (given->key == NULL ? given->deletes || given->context != NULL
@@ -97,6 +108,7 @@ static int read_terms(const struct gossip *gossip, const struct gossip_publicati
     *terms = (struct publish_terms){.deletes = given->deletes,
                                     .ttl_ms = given->ttl_ms,
                                     .fails_over = given->fails_over,
+                                    .is_conditional = given->condition != GOSSIP_ALWAYS,
                                     .has_seen = given->seen != NULL,
                                     .has_context = given->context != NULL};
     publication->terms = terms;

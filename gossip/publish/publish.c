@@ -308,6 +308,7 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
                                         .payload_size = input->payload_size,
                                         .once = input->once,
                                         .once_size = input->once_size};
+    int error;
 
     if (terms == NULL)
         return publish_fields(node, &fields);
@@ -320,6 +321,9 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
     fields.ttl_ms = terms->ttl_ms;
     if (terms->expires.seq != 0)
         return write_expiry(node, terms, fields);
+    error = terms->is_conditional ? seen_judge(node, terms) : GOSSIP_OK;
+    if (error < 0)
+        return error;
     if (terms->has_seen || terms->has_context)
         return write_as_seen(node, terms, fields);
     return publish_fields(node, &fields);

@@ -247,6 +247,49 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
     return result == BESIDE_COMPLETE ? GOSSIP_OK : GOSSIP_ERR_STALE;
 }
 
+static bool names_event(const struct token *context, const struct keyed_event *event)
+{
+    for (size_t i = 0; i < context->count; i++) {
+        const struct token_entry *entry = &context->entries[i];
+
+        if (entry->seq == event->dot.seq && memcmp(entry->id, event->author, TOKEN_ID_SIZE) == 0)
+            return token_entry_fits(entry, event->hash);
+    }
+    return false;
+}
+
+static bool meets_condition(const struct publish_terms *terms, const struct siblings *siblings)
+{
+    if (terms->has_context && terms->context.count != siblings->count)
+        return false;
+    for (size_t i = 0; i < siblings->count; i++) {
+        const struct keyed_event *event = &siblings->events[i];
+
+        if (terms->has_context ? !names_event(&terms->context, event) : !event->is_delete)
+            return false;
+    }
+    return true;
+}
+
+int seen_judge(struct gossip_node *node, const struct publish_terms *terms)
+{
+    struct siblings siblings = {0};
+    struct gossip_dot dot;
+    int error = key_index_prepare(node);
+    bool is_met;
+
+    if (error >= 0)
+        error = siblings_find(node, terms->key, &node->have, &siblings);
+    is_met = meets_condition(terms, &siblings);
+    siblings_clear(&siblings);
+    if (error < 0 || is_met)
+        return error;
+    /* The context of another key can never match. After STALE its writer would try for ever. */
+    if (terms->context.count > 0)
+        error = find_event(node, &terms->context.entries[0], terms->key, &dot);
+    return error < 0 && error != GOSSIP_ERR_NOT_FOUND ? error : GOSSIP_ERR_STALE;
+}
+
 static enum knowledge known_as_expired(void *context, const struct keyed_event *event)
 {
     const struct gossip_dot *dot = context;

@@ -28,6 +28,10 @@ int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, st
  * DAMAGED, IO, NOMEM. */
 int seen_complete(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
 
+/* Judges the condition of a write by all events here, also those of the present batch. STALE (it
+ * does not hold), INVALID (the context is of another key), INDEXING, DAMAGED, IO, NOMEM. */
+int seen_judge(struct gossip_node *node, const struct publish_terms *terms);
+
 /* Finds what a delete must spare so that it replaces only terms->expires. NOT_FOUND (that is no
  * value any more), STALE, INDEXING, DAMAGED, IO, NOMEM. */
 int seen_expire(struct gossip_node *node, const struct publish_terms *terms,

@@ -882,6 +882,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.excused, "causes behind cuts");
     COUNT(checker.puts, "puts");
     COUNT(checker.deletes, "deletes");
+    COUNT(checker.with_condition, "events with a condition");
     COUNT(checker.with_context, "events with a context");
     COUNT(checker.with_seen, "events with a cursor");
     COUNT(checker.with_beside, "events that spare others");

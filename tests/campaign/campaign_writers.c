@@ -148,7 +148,12 @@ bool writers_publish(struct writers *writers, unsigned node, const void *payload
     }
     if (happens(writers, writers->plan->received_percent))
         publication.received_by = 1 + below(writers, 2);
-    publication.seen = draw_cursor(writers, node);
+    if (publication.key == NULL || !happens(writers, writers->plan->condition_percent))
+        publication.seen = draw_cursor(writers, node);
+    else if (publication.context != NULL)
+        publication.condition = GOSSIP_IF_UNCHANGED;
+    else if (!publication.deletes)
+        publication.condition = GOSSIP_IF_ABSENT;
     return world_publish_with(writers->world, node, &publication);
 }
 

@@ -103,8 +103,9 @@ struct plan {
     enum layout_kind layout;
     bool is_joint; /* Nodes run as `gossip node` with plan_settings(), and join their parents. */
     bool has_limits;
-    unsigned ttl_percent;      /* How many puts expire, */
-    unsigned received_percent; /* and how many publications wait for members. */
+    unsigned ttl_percent;       /* How many puts expire, */
+    unsigned received_percent;  /* and how many publications wait for members. */
+    unsigned condition_percent; /* Of puts and deletes. */
     bool late_joiner; /* At the end a node joins over bad links, and must come to the same state. */
     bool joins_first_only; /* It can reach only the first node, and all others must still learn of
                               it. */

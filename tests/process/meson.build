@@ -31,6 +31,7 @@ scripts = {
   'cli_programs': {'depends': service_programs, 'timeout': 600},
   'cli_tables': {},
   'cli_typed': {},
+  'cli_updates': {},
   'cli_values': {'quick': true},
   'cli_watch': {'timeout': 600},
   'cli_watch_command': {'quick': true},

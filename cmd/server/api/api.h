@@ -89,6 +89,7 @@ struct api_response {
     size_t ticket_count;
     struct api_lines *lines; /* Of a request with many lines: the results so far. */
     bool full;               /* Show authors with all their digits. */
+    bool is_conditional;     /* The publication has a condition. */
     uint64_t received_by;    /* How many other members the results wait for. */
 
     /* Set if the request waits for a condition, not for tickets. Then api_wait_look() makes the

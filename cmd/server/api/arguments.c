@@ -204,8 +204,8 @@ bool route_check(const struct route *route, const struct api_request *request,
 
     if (request->condition && !is_read(request)) {
         text_print(&misfit.error, "the header %s is not honoured", request->condition);
-        text_add(&misfit.hint, "write with the context of a read, so that no unseen value is "
-                               "replaced; once makes a repeated write harmless");
+        text_add(&misfit.hint, "use the argument if=absent, or if=unchanged with the context of a "
+                               "read; once makes a repeated write harmless");
     }
     for (size_t i = 0; i < request->argument_count && !has_misfit(&misfit); i++) {
         if (!judge(route, request, &request->arguments[i], &misfit) || !is_read(request))

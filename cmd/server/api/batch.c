@@ -12,8 +12,11 @@
 #include "gossip/base/typed.h"
 #include "gossip/format/frame.h"
 #include "gossip/format/identity.h"
+#include "gossip/format/token.h"
 
-enum { FIELDS_MAX = 3 };
+enum { FIELDS_OF_GET = 1, FIELDS_OF_PUT = 3, FIELDS_MAX = 4 };
+
+#define IF_MATCH "if-match="
 
 static void add_field(struct text *body, const char *data, size_t size)
 {
@@ -68,8 +71,27 @@ static bool unescape(char *field, char *end, size_t *ret_size)
     return true;
 }
 
+/* Returns false unless the field is a condition for this cluster. */
+static bool read_condition(const struct api *api, const char *field, struct batch_row *row)
+{
+    struct token token = {0};
+    int error;
+
+    if (strncmp(field, IF_MATCH, strlen(IF_MATCH)) != 0) {
+        row->condition = GOSSIP_IF_ABSENT;
+        return strcmp(field, "if-absent") == 0;
+    }
+    row->condition = GOSSIP_IF_UNCHANGED;
+    row->context = field + strlen(IF_MATCH);
+    error = token_decode(TOKEN_CONTEXT, gossip_identity_cluster(api->options.identity),
+                         row->context, &token, NULL);
+    token_clear(&token);
+    return error >= 0 || error == GOSSIP_ERR_NOMEM; /* The write reads it again, and says that. */
+}
+
 /* Returns what is wrong with the line, or NULL. */
-static const char *read_row(char *line, char *end, bool has_values, struct batch_row *row)
+static const char *read_row(const struct api *api, char *line, char *end, size_t fields_max,
+                            struct batch_row *row)
 {
     char *fields[FIELDS_MAX] = {NULL};
     size_t sizes[FIELDS_MAX] = {0};
@@ -77,7 +99,7 @@ static const char *read_row(char *line, char *end, bool has_values, struct batch
     for (size_t i = 0; line; i++) {
         char *tab = memchr(line, '\t', (size_t)(end - line));
 
-        if (i == (has_values ? FIELDS_MAX : 1))
+        if (i == fields_max)
             return "the line has too many tabs";
         if (!unescape(line, tab ? tab : end, &sizes[i]))
             return "a backslash begins none of the known escapes";
@@ -85,8 +107,12 @@ static const char *read_row(char *line, char *end, bool has_values, struct batch
         line = tab ? tab + 1 : NULL;
     }
     *row = (struct batch_row){.key = fields[0], .data = fields[1], .size = sizes[1]};
-    if (has_values && !row->data)
+    if (fields_max > FIELDS_OF_GET && !row->data)
         return "the line has no tab";
+    if (fields[3] && !read_condition(api, fields[3], row))
+        return "the fourth field is neither if-absent, nor " IF_MATCH " and a whole context";
+    if (fields[3] && sizes[2] == 0)
+        fields[2] = NULL;
     /* Without a unit, a value with a tab and a number would expire by mistake. */
     if (fields[2] && (units_read(fields[2], sizes[2], MEASURE_TIME, 0, &row->ttl_ms) ||
                       row->ttl_ms == 0 || row->ttl_ms > GOSSIP_TTL_MAX_MS))
@@ -122,6 +148,9 @@ struct batch_row *batch_read_rows(const struct api *api, const struct api_reques
                                            "value, and escape their tabs, line ends and backslashes"
                                          : "send one key a line, and escape its tabs, line ends "
                                            "and backslashes"};
+    size_t fields_max = !has_values                         ? FIELDS_OF_GET
+                        : api_is_set(request, "conditions") ? FIELDS_MAX
+                                                            : FIELDS_OF_PUT;
     struct batch_row *rows;
     char message[96];
     size_t done = 0;
@@ -144,7 +173,7 @@ struct batch_row *batch_read_rows(const struct api *api, const struct api_reques
     for (char *stop; done < *ret_count && !fault.error; done++, line = stop + 1) {
         stop = memchr(line, '\n', (size_t)(end - line));
         fault.error =
-            read_row(line, stop - (stop > line && stop[-1] == '\r'), has_values, &rows[done]);
+            read_row(api, line, stop - (stop > line && stop[-1] == '\r'), fields_max, &rows[done]);
         if (!fault.error && rows[done].size > api->options.payload_max)
             fault = api_size_fault(api, message);
         if (!fault.error && has_values && api_is_set(request, "check") &&

@@ -1,17 +1,20 @@
 /*
- * The body of a request for many keys. A line is KEY for a get, and KEY VALUE [TTL] for a put. Tabs
- * stand between the fields, which are escaped as by text_add_escaped().
+ * The body of a request for many keys. A line is KEY for a get, and KEY VALUE [TTL [CONDITION]] for
+ * a put. Tabs stand between the fields, which are escaped as by text_add_escaped().
  */
 #ifndef CMD_API_BATCH_H
 #define CMD_API_BATCH_H
 
 #include "cmd/server/api/api.h"
+#include "gossip/values.h"
 
 struct batch_row {
     const char *key;
     const char *data;
     size_t size;
     uint64_t ttl_ms;
+    enum gossip_condition condition;
+    const char *context; /* For GOSSIP_IF_UNCHANGED. */
 };
 
 /* Adds the line of a row; if its data is NULL, that for a get. */

@@ -36,11 +36,13 @@ void api_add_fault(struct api_response *response, const struct api_fault *fault,
     response->exit_code = fault->exit_code;
 }
 
-/* A batch is called unconfirmed only if all of it is written. */
+/* A batch is called unconfirmed only if all of it is written, and stale only if nothing but
+ * conditions has failed. */
 static void add_failure(const struct api_lines *lines, const struct api_fault *fault, int error,
                         size_t line, struct api_response *response)
 {
-    if (lines->has_puts && response->error == GOSSIP_ERR_UNCONFIRMED)
+    if (lines->has_puts &&
+        (response->error == GOSSIP_ERR_UNCONFIRMED || response->error == GOSSIP_ERR_STALE))
         response->status = 200;
     if (response->status == 200)
         response->error = error;
@@ -61,6 +63,8 @@ void api_lines_answer(struct api_response *response, bool plain)
         struct api_fault fault =
             result->ticket != 0 ? api_publish_fault(lines->api, result->error) : api_unknown_fault;
 
+        if (lines->has_puts && result->error == GOSSIP_ERR_STALE)
+            fault = api_condition_fault;
         if (result->ticket == 0 || (result->error < 0 && result->error != GOSSIP_ERR_UNCONFIRMED))
             add_failure(lines, &fault, result->error, i + 1, response);
         else
@@ -99,6 +103,8 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
                                                    .data_size = row->size,
                                                    .ttl_ms =
                                                        row->ttl_ms ? row->ttl_ms : all->ttl_ms,
+                                                   .context = row->context,
+                                                   .condition = row->condition,
                                                    .seen = all->seen,
                                                    .received_by = all->received_by,
                                                    .timeout_ms = all->timeout_ms};

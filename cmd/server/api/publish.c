@@ -19,6 +19,11 @@ const struct api_fault api_unknown_fault = {
     500, EXIT_INPUT_OUTPUT, "the node ended before it could tell whether the event was written",
     "start it again and look with `gossip log`"};
 
+const struct api_fault api_condition_fault = {
+    412, EXIT_CONFLICT,
+    "the condition does not hold: the key has changed, or has a value already; nothing was written",
+    "read it again at this node"};
+
 struct api_fault api_size_fault(const struct api *api, char message[96])
 {
     snprintf(message, 96, "the payload is larger than %" PRIu32 " bytes", api->options.payload_max);
@@ -207,6 +212,30 @@ static bool read_shown(const struct api *api, const struct api_request *request,
     return check_token(api, shown, ret_text, response);
 }
 
+/* Returns false if it has answered with an error. */
+static bool read_condition(const struct api_request *request,
+                           struct gossip_publication *publication, struct api_response *response)
+{
+    const char *word = publication->key ? api_argument(request, "if") : NULL;
+    const char *misfit = NULL;
+
+    if (!word)
+        return true;
+    publication->condition = publication->context ? GOSSIP_IF_UNCHANGED : GOSSIP_IF_ABSENT;
+    if (strcmp(word, publication->context ? "unchanged" : "absent") != 0)
+        misfit = "write if=unchanged with a context, or if=absent without one";
+    else if (publication->seen || publication->fails_over)
+        misfit = "leave out seen and failover";
+    else if (publication->deletes && !publication->context)
+        misfit = "a delete takes only if=unchanged, with a context";
+    if (misfit)
+        api_answer_error(response, 400, EXIT_USAGE,
+                         "the argument if does not fit; nothing was done", misfit);
+    else
+        response->is_conditional = true;
+    return !misfit;
+}
+
 /* Which arguments do not go together. Status 0: they all do. */
 static struct api_fault misfit_of(const struct gossip_publication *publication, bool has_lines)
 {
@@ -324,7 +353,8 @@ void api_handle_publish(struct api *api, const struct api_request *request,
          read_shown(api, request, &context_argument, &publication, &context, response))) {
         publication.seen = seen.data;
         publication.context = context.data;
-        publish(api, request, &publication, response);
+        if (read_condition(request, &publication, response))
+            publish(api, request, &publication, response);
     }
     text_clear(&seen);
     text_clear(&context);
@@ -352,6 +382,7 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
                 struct api_response *response)
 {
     uint64_t received_by = response->received_by;
+    bool is_unmet = response->is_conditional && result->error == GOSSIP_ERR_STALE;
     bool full = response->full;
     const struct names *names;
 
@@ -360,7 +391,8 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
     *response = (struct api_response){0};
     if (result->error < 0 && result->error != GOSSIP_ERR_EXISTS &&
         result->error != GOSSIP_ERR_UNCONFIRMED) {
-        answer_fault(response, api_publish_fault(api, result->error));
+        answer_fault(response,
+                     is_unmet ? api_condition_fault : api_publish_fault(api, result->error));
         response->error = result->error;
         return true;
     }

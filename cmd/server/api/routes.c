@@ -34,6 +34,7 @@
 #define KEYED \
     NEEDED("key", "1 to 256 bytes of UTF-8"), \
     TEXT("context", "replace only the values that were shown with this context"), \
+    TEXT("if", "unchanged: only if the key still has that context; absent: only if it has no value"), \
     COUNT("context_size", "the body has a context of this length, after a cursor"), \
     WRITING
 #define CLUSTER_KEY "the cluster's secret key; empty if the node has the right"
@@ -70,6 +71,7 @@ const struct route routes[] = {
     {ROUTE("PUT", "/v1/values", "putMany", "Writes many values with shared commits; not atomic."),
      FOR(WRITER), SLOW,
      .parameters = TAKES(TYPED(TIME, "ttl_ms", "for lines without a ttl", GOSSIP_TTL_MAX_MS),
+                         FLAG("conditions", "a fourth field may be if-absent, or if-match= and a context"),
                          FLAG("check", "change nothing"), RECEIVED),
      .body = "lines of a key, a tab and a value; escape tabs, line ends and backslashes as in C",
      .form = ROUTE_LIST, .answer = "Written"},

@@ -105,6 +105,7 @@ struct checker_stats {
     uint64_t puts; /* Without copies, as the next four. */
     uint64_t deletes;
     uint64_t with_context;
+    uint64_t with_condition;
     uint64_t with_seen;
     uint64_t with_beside;
     uint64_t reissued_puts;

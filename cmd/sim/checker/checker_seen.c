@@ -209,6 +209,30 @@ static void check_replaced(struct checker *checker, unsigned number,
     free(writes.events);
 }
 
+/* A conditional write finds exactly the values that its writer has read: none, if it has no
+ * context. A cut in this save may have come after the event, and so the values before it are not
+ * known. */
+static void check_condition(struct checker *checker, unsigned number,
+                            const struct history_event *event, const struct token *shown)
+{
+    const struct node_record *node = &checker->nodes[number];
+    struct event_list writes;
+
+    if (!counts_equal(&node->cuts, &node->cuts_before))
+        return;
+    writes = checker_writes_of(checker, number, event->key);
+    for (size_t i = 0; i < writes.count; i++) {
+        const struct history_event *other = writes.events[i];
+
+        checker->stats.checks++;
+        if (other->payload != NULL && !checker_may_forget(checker, number, &writes, i) &&
+            checker_is_sibling(&writes, i) != checker_token_names(checker, shown, other))
+            checker_report_pair(checker, number,
+                                "writes an event whose condition the second breaks", event, other);
+    }
+    free(writes.events);
+}
+
 static void check_seen(struct checker *checker, unsigned number, uint32_t written,
                        const struct gossip_publication *publication)
 {
@@ -223,6 +247,8 @@ static void check_seen(struct checker *checker, unsigned number, uint32_t writte
 
     if (publication->seen != NULL)
         narrow_past(checker, number, written, &cursor, &context);
+    if (publication->condition != GOSSIP_ALWAYS)
+        check_condition(checker, number, event, &shown);
     if (publication->context != NULL)
         check_replaced(checker, number, event, &shown, &context);
     else if (event->key != NULL)
@@ -306,6 +332,7 @@ void checker_check_request(struct checker *checker, unsigned number, uint32_t wr
     checker->stats.puts += publication->key != NULL && !publication->deletes;
     checker->stats.deletes += publication->deletes;
     checker->stats.with_context += publication->context != NULL;
+    checker->stats.with_condition += publication->condition != GOSSIP_ALWAYS;
     checker->stats.with_seen += publication->seen != NULL;
     checker->stats.with_beside += event->beside_count > 0;
     if (!history_has_key(event, publication->key) || ttl_of(event) != publication->ttl_ms ||
@@ -347,11 +374,41 @@ static bool has_foreign_context(struct checker *checker, unsigned number,
     return is_foreign;
 }
 
+/* Whether a condition can have failed. The result comes after the whole batch, so this looks for
+ * any write that the writer did not know, and for events of its context that have been pruned or
+ * cut. */
+static bool may_have_changed(struct checker *checker, unsigned number,
+                             const struct gossip_publication *publication)
+{
+    const struct node_record *node = &checker->nodes[number];
+    struct token token = checker_token(checker, number, TOKEN_CONTEXT, publication->context);
+    struct event_list writes = checker_writes_of(checker, number, publication->key);
+    bool has_changed = count_writes(checker, number, publication->key) != writes.count;
+    size_t named = 0;
+
+    for (size_t i = 0; i < writes.count && !has_changed; i++) {
+        bool is_named = checker_token_names(checker, &token, writes.events[i]);
+
+        named += is_named;
+        if (publication->condition == GOSSIP_IF_ABSENT)
+            has_changed = writes.events[i]->payload != NULL;
+        else
+            has_changed = is_named != checker_is_sibling(&writes, i) ||
+                          checker_is_below(node, writes.events[i]);
+    }
+    has_changed |= named != token.count;
+    free(writes.events);
+    token_clear(&token);
+    return has_changed;
+}
+
 void checker_refused(struct checker *checker, unsigned number,
                      const struct gossip_publication *publication, int error, bool held_seen)
 {
+    bool is_conditional = publication->condition != GOSSIP_ALWAYS;
     bool needs_index =
-        publication->key != NULL && (publication->seen != NULL || publication->context != NULL);
+        is_conditional ||
+        (publication->key != NULL && (publication->seen != NULL || publication->context != NULL));
     bool has_reason;
 
     switch (error) {
@@ -361,8 +418,11 @@ void checker_refused(struct checker *checker, unsigned number,
         break;
     case GOSSIP_ERR_STALE:
         checker->stats.refused_stale++;
-        has_reason =
-            needs_index && count_writes(checker, number, publication->key) > GOSSIP_BESIDE_MAX;
+        if (is_conditional)
+            has_reason = !held_seen || may_have_changed(checker, number, publication);
+        else
+            has_reason =
+                needs_index && count_writes(checker, number, publication->key) > GOSSIP_BESIDE_MAX;
         break;
     case GOSSIP_ERR_INDEXING:
         checker->stats.refused_indexing++;

@@ -212,6 +212,7 @@ static bool publish(struct play *play, const struct statement *statement, unsign
         .size = sizeof(publication),
         .deletes = statement->kind == STATEMENT_DELETE,
         .context = statement->read > 0 ? play_reading(play, statement->read)->context : NULL,
+        .condition = statement->condition,
         .ttl_ms = statement->ttl_ms,
         .received_by = statement->received_by,
     };

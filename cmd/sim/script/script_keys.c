@@ -45,17 +45,35 @@ static void need_read(struct reader *reader, struct statement *statement)
     reader_refuse(reader, token, "the name of an earlier read: get NODE \"KEY\" as NAME");
 }
 
+/* Reads which values a write replaces, unless the line has said that already. */
+static bool take_replaced(struct reader *reader, struct statement *statement)
+{
+    if (!statement->key || statement->read > 0 || statement->condition != GOSSIP_ALWAYS)
+        return false;
+    if (statement->kind == STATEMENT_PUT && reader_take_word(reader, "if-absent")) {
+        statement->condition = GOSSIP_IF_ABSENT;
+        return true;
+    }
+    if (reader_take_word(reader, "if-match"))
+        statement->condition = GOSSIP_IF_UNCHANGED;
+    else if (!reader_take_word(reader, "after"))
+        return false;
+    need_read(reader, statement);
+    return true;
+}
+
 void reader_read_terms(struct reader *reader, struct statement *statement)
 {
-    static const char *const terms[] = {[STATEMENT_PUBLISH] = "received-by N",
-                                        [STATEMENT_PUT] = "after READ, ttl TIME, received-by N",
-                                        [STATEMENT_DELETE] = "after READ, received-by N"};
+    static const char *const terms[] = {
+        [STATEMENT_PUBLISH] = "received-by N",
+        [STATEMENT_PUT] = "after READ, if-match READ, if-absent, ttl TIME, received-by N",
+        [STATEMENT_DELETE] = "after READ, if-match READ, received-by N"};
 
     while (!reader->failed && !reader_is_at_end(reader)) {
-        if (statement->key && statement->read == 0 && reader_take_word(reader, "after"))
-            need_read(reader, statement);
-        else if (statement->kind == STATEMENT_PUT && statement->ttl_ms == 0 &&
-                 reader_take_word(reader, "ttl"))
+        if (take_replaced(reader, statement))
+            continue;
+        if (statement->kind == STATEMENT_PUT && statement->ttl_ms == 0 &&
+            reader_take_word(reader, "ttl"))
             statement->ttl_ms = reader_need_time(reader, "how long it lives", 1, GOSSIP_TTL_MAX_MS);
         else if (statement->received_by == 0 && reader_take_word(reader, "received-by"))
             statement->received_by =

@@ -738,6 +738,7 @@ static struct publication_asked *copy_publication(const struct gossip_publicatio
                                                      .deletes = given->deletes,
                                                      .context = asked->context,
                                                      .ttl_ms = given->ttl_ms,
+                                                     .condition = given->condition,
                                                      .received_by = given->received_by};
     return asked;
 }
