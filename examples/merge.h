@@ -1,6 +1,6 @@
 /*
  * Four ways to merge concurrent values, over the public calls. Copy what you need.
- * docs/explanation/values.md says what each loses, and merges.c shows it.
+ * merges.c shows what each loses, and docs/how-to/modelling.md says which to choose.
  *
  * Functions return an enum gossip_error if they fail. Those that write give a ticket, as
  * gossip_publish() does: the new value can be read once gossip_result_pop() has brought its result.
@@ -86,6 +86,19 @@ static inline int list_add(struct list *list, const char *item, size_t size)
     return GOSSIP_OK;
 }
 
+/* Appends the items of a value. LIMIT. */
+static inline int list_add_all(struct list *list, const struct gossip_value *value)
+{
+    const char *text = (const char *)value->data;
+    int error = GOSSIP_OK;
+
+    for (size_t at = 0, size; at < value->data_size && error >= 0; at += size + 1) {
+        size = item_size(text + at, value->data_size - at);
+        error = list_add(list, text + at, size);
+    }
+    return error;
+}
+
 /* Ends a conflict. Returns 1, or 0 if there is no conflict, and no ticket. */
 static inline int merge_union(struct gossip *node, const char *key, uint64_t *ret_ticket)
 {
@@ -94,14 +107,8 @@ static inline int merge_union(struct gossip *node, const char *key, uint64_t *re
     struct list all = {.size = 0};
     int result = open_key(node, key, &values);
 
-    while (result >= 0 && (result = gossip_values_next(values, &value)) == 1) {
-        const char *text = (const char *)value.data;
-
-        for (size_t at = 0, size; at < value.data_size && result >= 0; at += size + 1) {
-            size = item_size(text + at, value.data_size - at);
-            result = list_add(&all, text + at, size);
-        }
-    }
+    while (result >= 0 && (result = gossip_values_next(values, &value)) == 1)
+        result = list_add_all(&all, &value);
     if (result >= 0 && value.count > 1)
         result = replace(node, key, values, all.text, all.size, ret_ticket);
     gossip_values_close(values);
@@ -142,76 +149,72 @@ static inline int set_has(struct gossip *node, const char *key)
     return result;
 }
 
-/* ---- Counter: each node writes only its own key, "stock/NODE", and readers add them up. ---- */
+/* ---- Counter: each run of a program writes its own key, and readers add them up. ---- */
 
-/* All that one node has added and taken away, written as "+12 -5". Both only grow. So if a restore
- * or a fork leaves a key with several values, the greater numbers count. */
+/* What one run has counted, written as "3 -12". If a fork leaves a key with several values, the one
+ * with the most changes counts. */
 struct share {
-    int64_t added;
-    int64_t taken;
+    int64_t changes;
+    int64_t total;
 };
 
-/* 15 digits, so that the sum of thousands of shares cannot overflow. */
-#define SHARE_MAX INT64_C(999999999999999)
+/* It never reads its share back, because a restore can set the stored one back. */
+struct counter {
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct share share;
+};
+
+/* 14 digits, so that the sum of thousands of shares cannot overflow. */
+#define SHARE_MAX INT64_C(99999999999999)
 
 /* Raises share to a value. INVALID if the value is no share. */
 static inline int share_raise(struct share *share, const struct gossip_value *value)
 {
     char text[40];
-    int64_t added, taken;
+    struct share read;
     int end = 0;
 
     snprintf(text, sizeof(text), "%.*s", (int)value->data_size, (const char *)value->data);
-    if (sscanf(text, "+%15" SCNd64 " -%15" SCNd64 "%n", &added, &taken, &end) != 2 ||
-        (size_t)end != value->data_size || added < 0 || taken < 0)
+    if (sscanf(text, "%15" SCNd64 " %15" SCNd64 "%n", &read.changes, &read.total, &end) != 2 ||
+        (size_t)end != value->data_size)
         return GOSSIP_ERR_INVALID;
-    share->added = added > share->added ? added : share->added;
-    share->taken = taken > share->taken ? taken : share->taken;
+    if (read.changes > share->changes)
+        *share = read;
     return GOSSIP_OK;
 }
 
-/* The key of this node's share ends in the start of its public key: names need not be unique. */
-static inline int share_key(struct gossip *node, const char *prefix,
-                            char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+/* Draws the name of this run. Call it at each start of the program, and in a child of fork(). */
+static inline int counter_start(struct counter *counter, const char *prefix,
+                                struct gossip_time *time)
 {
-    struct gossip_author self;
-    uint64_t id = 0;
-    int result = gossip_author(node, gossip_self(node), &self);
+    uint64_t run;
+    int result = time->ops->random(time, (uint8_t *)&run, sizeof(run));
 
     if (result < 0)
         return result;
-    for (size_t i = 0; i < sizeof(id); i++)
-        id = id << 8 | self.key[i];
-    result = snprintf(ret_key, GOSSIP_VALUE_KEY_MAX + 1, "%s%016" PRIx64, prefix, id);
+    counter->share = (struct share){0, 0};
+    result = snprintf(counter->key, sizeof(counter->key), "%s%016" PRIx64, prefix, run);
     return result > GOSSIP_VALUE_KEY_MAX ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 }
 
-/* Adds amount, which may be negative. Wait for the result before you change the same counter again
- * at this node: else both changes start from the same share, and one may be lost. */
-static inline int counter_add(struct gossip *node, const char *prefix, int32_t amount,
+/* Adds amount, which may be negative. If the result of the ticket is an error, the amount stays in
+ * the share: add 0 to write it again. */
+static inline int counter_add(struct gossip *node, struct counter *counter, int32_t amount,
                               uint64_t *ret_ticket)
 {
-    struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values = NULL;
-    struct share share = {0, 0};
-    char key[GOSSIP_VALUE_KEY_MAX + 1], text[48];
-    int result = share_key(node, prefix, key);
+    const struct share share = {counter->share.changes + 1, counter->share.total + amount};
+    char text[48];
+    struct gossip_publication put = {.size = sizeof(put), .key = counter->key, .data = text};
+    int error;
 
-    if (result >= 0)
-        result = open_key(node, key, &values);
-    while (result >= 0 && (result = gossip_values_next(values, &value)) == 1)
-        result = share_raise(&share, &value);
-    if (amount > 0)
-        share.added += amount;
-    else
-        share.taken -= amount;
-    if (share.added > SHARE_MAX || share.taken > SHARE_MAX)
-        result = GOSSIP_ERR_LIMIT;
-    snprintf(text, sizeof(text), "+%" PRId64 " -%" PRId64, share.added, share.taken);
-    if (result >= 0)
-        result = replace(node, key, values, text, strlen(text), ret_ticket);
-    gossip_values_close(values);
-    return result;
+    if (imaxabs(share.total) > SHARE_MAX)
+        return GOSSIP_ERR_LIMIT;
+    put.data_size =
+        (size_t)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64, share.changes, share.total);
+    error = gossip_publish_with(node, &put, ret_ticket);
+    if (error >= 0)
+        counter->share = share;
+    return error;
 }
 
 static inline int counter_sum(struct gossip *node, const char *prefix, int64_t *ret_sum)
@@ -227,7 +230,7 @@ static inline int counter_sum(struct gossip *node, const char *prefix, int64_t *
     while (result >= 0 && (result = gossip_values_next(values, &value)) == 1) {
         result = share_raise(&share, &value);
         if (value.index + 1 == value.count) { /* The last value of this key. */
-            sum += share.added - share.taken;
+            sum += share.total;
             share = (struct share){0, 0};
         }
     }

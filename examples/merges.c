@@ -50,9 +50,9 @@ static void show_set(struct gossip *a, struct gossip *b)
     has_tag(b, "in");
 }
 
-static void count(struct gossip *node, int32_t amount)
+static void count(struct gossip *node, struct counter *counter, int32_t amount)
 {
-    commit(node, counter_add(node, "stock/", amount, &ticket));
+    commit(node, counter_add(node, counter, amount, &ticket));
 }
 
 static void has_stock(struct gossip *node, const char *expected)
@@ -67,26 +67,27 @@ static void has_stock(struct gossip *node, const char *expected)
 
 static void show_counter(struct gossip *a, struct gossip *b)
 {
+    struct counter of_a, of_b;
+
+    check(counter_start(&of_a, "stock/", gossip_system_time()), "counter");
+    check(counter_start(&of_b, "stock/", gossip_system_time()), "counter");
     puts("\nA counter loses no concurrent change, but cannot keep a bound: 10 - 7 - 6.");
-    count(a, 10);
+    count(a, &of_a, 10);
     sync_all();
-    count(a, -7);
-    count(b, -6);
+    count(a, &of_a, -7);
+    count(b, &of_b, -6);
     sync_all();
     has_stock(a, "-3");
     has_stock(b, "-3");
 
-    puts("\nA node that has forgotten its share counts from the wrong number: these 4 are lost.");
+    puts("\nA node that has lost its disk counts right before its old events are back: 4 more.");
     a = lose_disk(a);
-    count(a, 4);
+    check(counter_start(&of_a, "stock/", gossip_system_time()), "counter");
+    count(a, &of_a, 4);
     sync_all();
-    has_stock(b, "-3");
-    puts("Once its old events are back, it counts right again: 5 more.");
-    count(a, 5);
-    sync_all();
-    has_stock(b, "2");
+    has_stock(b, "1");
 
-    put(b, "stock/note", "+1 -0 or so", NULL);
+    put(b, "stock/note", "1 0 or so", NULL);
     expect(counter_sum(b, "stock/", &(int64_t){0}) == GOSSIP_ERR_INVALID,
            "other values are an error");
 }

@@ -10,6 +10,7 @@ example_dependencies = {
   'presence': [],
   'seats': [],
   'store_custom': [],
+  'update': [],
 }
 uv = dependency('libuv', required: false)
 if uv.found()

@@ -12,15 +12,14 @@
 static bool use_right(struct gossip *office, const char *seat, const struct reading *screen,
                       const char *text)
 {
-    /* Two clerks of one office may have read the same right. With its context as the once-key, the
+    /* Two clerks of one office may have read the same right. With the condition, the
      * node writes only the first of their changes. */
     const struct gossip_publication publication = {.size = sizeof(publication),
                                                    .key = seat,
                                                    .data = text,
                                                    .data_size = strlen(text),
                                                    .context = screen->context,
-                                                   .once = screen->context,
-                                                   .once_size = strlen(screen->context)};
+                                                   .condition = GOSSIP_IF_UNCHANGED};
     uint64_t ticket;
     int error;
 
@@ -28,7 +27,7 @@ static bool use_right(struct gossip *office, const char *seat, const struct read
         return false;
     check(gossip_publish_with(office, &publication, &ticket), seat);
     error = outcome(office);
-    return error != GOSSIP_ERR_EXISTS && check(error, seat) == GOSSIP_OK;
+    return error != GOSSIP_ERR_STALE && check(error, seat) == GOSSIP_OK;
 }
 
 static bool change(struct gossip *office, const char *seat, const char *text)

@@ -1,5 +1,6 @@
 """What a node shows."""
 
+from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
@@ -9,10 +10,20 @@ from ._clock import Clock
 
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
 
+# The contexts of the last conflicts of which a program has taken only Value.data.
+partly_read: OrderedDict[str, None] = OrderedDict()
+PARTLY_READ_MAX = 16384
+
 
 def time_of(time_ms: int) -> datetime:
     """A writer's clock may say anything, but a datetime ends with the year 9999."""
     return EPOCH + timedelta(milliseconds=min(time_ms, 253402300799999))
+
+
+def _note_partly_read(context: str) -> None:
+    partly_read[context] = None
+    if len(partly_read) > PARTLY_READ_MAX:
+        partly_read.popitem(last=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +40,13 @@ class Value:
 
     @property
     def data(self) -> bytes:
-        """The newest value. It is the same at all nodes that are in step."""
+        """The newest value. It is the same at all nodes that are in step.
+
+        If there are others, a put with this context drops them, and logs a warning. To change a
+        value, use Node.update(). If you do want only the newest, write all[0].
+        """
+        if len(self.all) > 1:
+            _note_partly_read(self.context)
         return self.all[0]
 
     @property

@@ -24,11 +24,19 @@ class Write(NamedTuple):
     ttl_ms: int
     received_by: int
     timeout_ms: int
+    is_conditional: bool = False  # The key must still have the context; or, without one, no value.
 
     def __str__(self) -> str:
         if self.key is None:
             return "publish"
         return f"{'delete' if self.data is None else 'put'} {self.key.decode()!r:.80}"
+
+
+class Reading(NamedTuple):
+    """What a node has answered about one key."""
+
+    value: Value | None
+    ttls_ms: list[int]  # Of each value; 0: it has none.
 
 
 class Request(NamedTuple):
@@ -108,7 +116,7 @@ class Driver(ABC):
     def write(self, reply: Reply[str], write: Write) -> None: ...
 
     @abstractmethod
-    def get(self, reply: Reply[Value | None], key: bytes) -> None: ...
+    def get(self, reply: Reply[Reading], key: bytes) -> None: ...
 
     @abstractmethod
     def token(self, reply: Reply[str]) -> None: ...
@@ -130,7 +138,7 @@ class Driver(ABC):
         """writes is one list of puts_of()."""
         _call_each(self.write, reply, writes)
 
-    def get_many(self, reply: Reply[list[Value | None]], keys: list[bytes]) -> None:
+    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes]) -> None:
         _call_each(self.get, reply, keys)
 
     def view(self, reply: Reply[None], copy: Copy) -> None:

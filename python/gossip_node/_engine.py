@@ -11,7 +11,7 @@ from typing import Any
 from . import _library as c
 from ._clock import Clock
 from ._data import Batch, Event, Value, time_of
-from ._driver import Driver, Request, Write
+from ._driver import Driver, Reading, Request, Write
 from ._errors import Error, Invalid, Limit, Pruned, Unconfirmed, check, of_code, unconfirmed
 from ._handover import Copy, Feed, Reply
 
@@ -105,11 +105,13 @@ class Engine(Driver):
         """False: the node may have room for it after the next commit."""
         if reply.is_abandoned:
             return True
-        key, data, once, context, ttl_ms, received_by, timeout_ms = write
+        key, data, once, context, ttl_ms, received_by, timeout_ms, is_conditional = write
+        condition = c.GOSSIP_IF_ABSENT if context is None else c.GOSSIP_IF_UNCHANGED
         ticket = ctypes.c_uint64()
         publication = c.gossip_publication(
             ctypes.sizeof(c.gossip_publication), data, len(data or b""), once, len(once or b""),
-            None, key, data is None, context, ttl_ms, False, received_by, timeout_ms)
+            None, key, data is None, context, ttl_ms, False, received_by, timeout_ms,
+            condition if is_conditional else 0)
         result = self.library.publish_with(self.node, publication, ticket)
         if result >= 0:
             self._tickets[ticket.value] = reply, write
@@ -138,27 +140,30 @@ class Engine(Driver):
 
     # Values.
 
-    def get(self, reply: Reply[Value | None], key: bytes) -> None:
+    def get(self, reply: Reply[Reading], key: bytes) -> None:
         doing = f"get {key.decode()!r:.80}"
         values = ctypes.c_void_p()
         query = c.gossip_query(ctypes.sizeof(c.gossip_query), key)
         check(self.library.values_open(self.node, query, values), doing)
         try:
-            reply.set(self._value_of(values, doing))
+            reply.set(self._reading_of(values, doing))
         finally:
             self.library.values_close(values)
 
-    def _value_of(self, values: ctypes.c_void_p, doing: str) -> Value | None:
+    def _reading_of(self, values: ctypes.c_void_p, doing: str) -> Reading:
+        ttls_ms = []
         value, found, authors, times = c.gossip_value(ctypes.sizeof(c.gossip_value)), [], [], []
         while check(self.library.values_next(values, value), doing):
             found.append(ctypes.string_at(value.data, value.data_size))
             authors.append(self._name(value.dot.author))
             times.append(time_of(value.time_ms))
+            ttls_ms.append(value.ttl_ms)
             if len(found) == value.count:
                 break
         if not found:
-            return None
-        return Value(found, self.library.values_context(values).decode(), tuple(authors), tuple(times))
+            return Reading(None, [])
+        context = self.library.values_context(values).decode()
+        return Reading(Value(found, context, tuple(authors), tuple(times)), ttls_ms)
 
     def keep(self, copy: Copy) -> None:
         handle = ctypes.c_void_p()
@@ -193,7 +198,7 @@ class Engine(Driver):
                 view.copy.commit(view.began, change.is_complete)
                 view.began = None
             elif change.kind == c.GOSSIP_CHANGE_KEY:
-                view.copy.note(change.key.decode(), self._value_of(change.values, "read a view"))
+                view.copy.note(change.key.decode(), self._reading_of(change.values, "read a view").value)
             if self.now() > end:
                 break
         self.is_behind = True

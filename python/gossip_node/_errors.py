@@ -150,7 +150,8 @@ class Indexing(Temporary):
 
 
 class Stale(Error):
-    """The key was written too often since you read it; read it again, and use the new context."""
+    """Nothing was written, because the key has changed since you read it, or is not absent; read it
+    again, or use update()."""
 
     code = -22
 
@@ -179,6 +180,11 @@ class Unconfirmed(Temporary):
 
     code = -26
     dot: str  # The event's name.
+
+
+class Conflict(Error):
+    """The key has several values, whose writers did not know of each other, and nothing was written;
+    give update() a function merge that makes one of them."""
 
 
 class Closed(Stopped):
@@ -248,6 +254,10 @@ def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: in
         reason = f"{answer['error']}; {answer['hint']}"
     except (ValueError, KeyError, TypeError):
         return kind(f"cannot {doing}: {body.decode(errors='replace').strip() or status}")
+    if reason.startswith("the argument if is not known"):
+        return Old(f"cannot {doing}: the node is too old for conditions, and nothing was written; upgrade it")
+    if kind is Pruned:
+        reason = reason.replace("without --strict", "with accept_loss=True")
     return unconfirmed(answer["dot"]) if kind is Unconfirmed else kind(f"cannot {doing}: {reason}")
 
 

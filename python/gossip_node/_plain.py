@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from . import _system
 from ._data import Batch, Value
-from ._driver import Port, Request, Write
-from ._errors import Invalid, TimedOut, Unconfirmed, again
+from ._driver import Port, Reading, Request, Write
+from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
                      invitation_of, late, line_of, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
@@ -21,6 +21,7 @@ from ._library import encode
 from ._options import Options, Path
 from ._remote import Remote
 from ._server import Server
+from ._update import Change, Merge, Update, warn_of_loss, with_condition
 from ._worker import Threaded, Worker
 
 if sys.version_info >= (3, 11):
@@ -201,23 +202,51 @@ class Node(BaseNode):
         return self._write(write)
 
     def put(self, key: str, data: Data, *, context: str | None = None,
+            if_match: str | None = None, if_absent: bool = False,
             ttl: Seconds = None, once: str | None = None, received_by: int = 0,
             timeout: Seconds = None) -> str:
         """Writes a value, as publish() does. With the context of a Value it replaces only what you
-        have read. With a ttl the value is deleted after so many seconds, or later."""
+        have read. With a ttl the value is deleted after so many seconds, or later.
+
+        With a context as if_match, it raises Stale unless the key is still as you have read it. With
+        if_absent it raises Stale if the key has a value. Only this node is asked, so this is no lock.
+        """
         write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl)
+        write = with_condition(write, if_match, if_absent)
+        warn_of_loss(key, context or if_match)
         return self._write(write)
 
-    def delete(self, key: str, *, context: str | None = None, once: str | None = None,
-               received_by: int = 0, timeout: Seconds = None) -> str:
+    def delete(self, key: str, *, context: str | None = None, if_match: str | None = None,
+               once: str | None = None, received_by: int = 0, timeout: Seconds = None) -> str:
         """Deletes the values of a key, as put() replaces them."""
         write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
-        return self._write(write)
+        return self._write(with_condition(write, if_match))
+
+    def update(self, key: str, change: Change | None, merge: Merge | None = None,
+               ttl: Seconds = None, timeout: Seconds = None) -> bytes | None:
+        """Changes a value without losing the writes of others, and returns the new value.
+
+        change gets the value, or None if the key has none. It returns the new one, or None to delete
+        the key. If somebody else writes at this node meanwhile, it is called again, so it should do
+        nothing else. Writes at other nodes can give the key several values. merge gets the list of
+        those, and returns one; without merge, they raise Conflict. With change=None it only merges.
+        Without a ttl, the value keeps the longest one that it had.
+        """
+        update = Update(key, change, merge, ttl, self._limit(timeout), time.monotonic)
+        while write := update.plan(self._read(update.key, update.left_s)):
+            try:
+                self._call(update.left_s, self._port.driver.write, write)
+                break
+            except Stale:
+                update.check_time()
+        return update.result
+
+    def _read(self, key: bytes, seconds: float) -> Reading:
+        return cast(Reading, self._call(seconds, self._port.driver.get, key))
 
     def get(self, key: str, *, timeout: Seconds = None) -> Value | None:
         """The values of a key; None if it has none."""
-        return cast("Value | None",
-                    self._call(self._limit(timeout), self._port.driver.get, encode(key, "key")))
+        return self._read(encode(key, "key"), self._limit(timeout)).value
 
     def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
                  timeout: Seconds = None) -> list[str]:
@@ -240,7 +269,7 @@ class Node(BaseNode):
         found: dict[str, Value] = {}
         for part in gets_of(keys):
             values = self._call(self._limit(timeout), self._port.driver.get_many, part)
-            found.update((key.decode(), value) for key, value in zip(part, values) if value)
+            found.update((key.decode(), value) for key, (value, _) in zip(part, values) if value)
         return found
 
     def view(self, prefix: str = "", *, complete: bool = False, renewals: bool = True,

@@ -23,7 +23,7 @@ from urllib.parse import urlencode
 from . import _system
 from ._clock import Clock
 from ._data import Batch, Event, Value
-from ._driver import DESCRIBE, Request, Write
+from ._driver import DESCRIBE, Reading, Request, Write
 from ._errors import (Away, Error, Indexing, Io, NoMemory, Old, Permission, Temporary, TimedOut,
                       of_answer, unconfirmed)
 from ._handover import Copy, Feed, Receiver, Reply
@@ -91,6 +91,10 @@ def _value_of(line: dict[str, Any]) -> Value | None:
     return Value([_data_of(value) or b"" for value in found], line["context"],
                  tuple(value["dot"].rpartition(":")[0] for value in found),
                  tuple(map(_time_of, found))) if found else None
+
+
+def _reading_of(line: dict[str, Any]) -> Reading:
+    return Reading(_value_of(line), [value.get("ttl_ms", 0) for value in line["values"]])
 
 
 class _Stream:
@@ -402,6 +406,9 @@ class Remote(Threaded):
                              received_by=write.received_by or None,
                              timeout_ms=write.timeout_ms or None)
             body = (front or b"") + (write.data or b"")
+            if write.is_conditional:
+                target += "&if=absent" if write.context is None else "&if=unchanged"
+                yield from self._require(str(write), "conditions")
             if write.ttl_ms:
                 yield from self._require(str(write), "ttl_ms")
             if write.received_by:
@@ -418,10 +425,10 @@ class Remote(Threaded):
 
         self._queue(reply, steps(), write.received_by > 0)
 
-    def get(self, reply: Reply[Value | None], key: bytes) -> None:
+    def get(self, reply: Reply[Reading], key: bytes) -> None:
         def steps() -> Steps[None]:
             doing = f"get {key.decode()!r:.80}"
-            reply.set(_value_of((yield from self._fetch(doing, "GET", _target("/v1/value", key=key)))))
+            reply.set(_reading_of((yield from self._fetch(doing, "GET", _target("/v1/value", key=key)))))
 
         self._queue(reply, steps())
 
@@ -438,10 +445,10 @@ class Remote(Threaded):
             return super().put_many(reply, writes)
         self._queue(reply, steps(writes[0]), writes[0].received_by > 0)
 
-    def get_many(self, reply: Reply[list[Value | None]], keys: list[bytes]) -> None:
+    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes]) -> None:
         def steps() -> Steps[None]:
             lines = yield from self._fetch_many("get", "POST", "/v1/values/get", list(map(_escaped, keys)))
-            reply.set(list(map(_value_of, lines)))
+            reply.set(list(map(_reading_of, lines)))
 
         self._queue(reply, steps())
 

@@ -18,8 +18,8 @@ from collections.abc import AsyncIterator, Callable, Generator, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._data import Batch, Value
-from ._driver import Port, Request, Write
-from ._errors import Invalid, TimedOut, Unconfirmed, again
+from ._driver import Port, Reading, Request, Write
+from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
                      invitation_of, late, line_of, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
@@ -27,6 +27,7 @@ from ._library import encode
 from ._options import Options, Path
 from ._remote import Remote
 from ._server import Server
+from ._update import Change, Merge, Update, warn_of_loss, with_condition
 from ._worker import Threaded, Worker
 
 __all__ = ["Node", "Steps", "View", "connect"]
@@ -207,22 +208,39 @@ class Node(BaseNode):
         return await self._write(write)
 
     async def put(self, key: str, data: Data, *, context: str | None = None,
+                  if_match: str | None = None, if_absent: bool = False,
                   ttl: Seconds = None, once: str | None = None, received_by: int = 0,
                   timeout: Seconds = None) -> str:
         """Writes a value. Puts that wait at the same time share a commit."""
         write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl)
+        write = with_condition(write, if_match, if_absent)
+        warn_of_loss(key, context or if_match)
         return await self._write(write)
 
-    async def delete(self, key: str, *, context: str | None = None, once: str | None = None,
-                     received_by: int = 0, timeout: Seconds = None) -> str:
+    async def delete(self, key: str, *, context: str | None = None, if_match: str | None = None,
+                     once: str | None = None, received_by: int = 0, timeout: Seconds = None) -> str:
         """Deletes the values of a key."""
         write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
-        return await self._write(write)
+        return await self._write(with_condition(write, if_match))
+
+    async def update(self, key: str, change: Change | None, merge: Merge | None = None,
+                     ttl: Seconds = None, timeout: Seconds = None) -> bytes | None:
+        """As gossip_node.Node.update(). change and merge are plain functions."""
+        update = Update(key, change, merge, ttl, self._limit(timeout), asyncio.get_running_loop().time)
+        while write := update.plan(await self._read(update.key, update.left_s)):
+            try:
+                await self._call(update.left_s, self._port.driver.write, write)
+                break
+            except Stale:
+                update.check_time()
+        return update.result
+
+    async def _read(self, key: bytes, seconds: float) -> Reading:
+        return cast(Reading, await self._call(seconds, self._port.driver.get, key))
 
     async def get(self, key: str, *, timeout: Seconds = None) -> Value | None:
         """The values of a key; None if it has none."""
-        return cast("Value | None",
-                    await self._call(self._limit(timeout), self._port.driver.get, encode(key, "key")))
+        return (await self._read(encode(key, "key"), self._limit(timeout))).value
 
     async def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
                        timeout: Seconds = None) -> list[str]:
@@ -243,7 +261,7 @@ class Node(BaseNode):
         found: dict[str, Value] = {}
         for part in gets_of(keys):
             values = await self._call(self._limit(timeout), self._port.driver.get_many, part)
-            found.update((key.decode(), value) for key, value in zip(part, values) if value)
+            found.update((key.decode(), value) for key, (value, _) in zip(part, values) if value)
         return found
 
     async def view(self, prefix: str = "", *, complete: bool = False, renewals: bool = True,

@@ -226,6 +226,23 @@ class LoneNodeTest(TogetherFixture):
             self.assertEqual("no-values" not in problems, IS_BEFORE_FOURTH, problems)
 
 
+class ArgumentsTest(TogetherFixture):
+    """What a release does not understand must not pass as something else."""
+
+    def python(self, member, call):
+        done = subprocess.run([sys.executable, "-Bc", "import gossip_node; gossip_node.connect(%r).%s" % (member.directory, call)],
+                              cwd=os.path.join(HERE, "../../python"), capture_output=True, text=True, check=False)
+        return done.stderr
+
+    def test_conditions(self):
+        old = self.member("old", RELEASE)
+        result = gossip("put", "--dir", old.directory, "--if-absent", "k", "v")
+        self.assertNotEqual(result.code, OK)
+        self.assertRegex(result.err, "too old|is older")
+        self.assertIn("gossip_node.Old", self.python(old, "put('k', b'v', if_absent=True)"))
+        self.assertEqual(old.clock(), {})
+
+
 class RightsTest(TogetherFixture):
     @unittest.skipIf(IS_BEFORE_FOURTH, "the release knows no limited members")
     def test_limited_member(self):

@@ -1,0 +1,130 @@
+"""Conditional writes and update()."""
+
+import contextlib
+from concurrent.futures import ThreadPoolExecutor
+
+import gossip_node
+import pytest
+from support import PATIENCE, gossip, program
+
+plain = pytest.mark.parametrize("place", ["node", "connect"], indirect=True)
+
+
+def add_one(old):
+    return b"%d" % (int(old or 0) + 1)
+
+
+def make_conflict(node, *values, ttls=(None, None)):
+    node.put("k", b"")
+    context = node.get("k").context
+    for value, ttl in zip(values, ttls):
+        node.put("k", value, context=context, ttl=ttl)
+
+
+def test_conditions(node):
+    dot = node.put("k", b"1", if_absent=True, once="first")
+    old = node.get("k").context
+    node.put("k", b"2", if_match=old)
+    token = node.token()
+    for call in (lambda: node.put("k", b"", if_absent=True), lambda: node.put("k", b"", if_match=old),
+                 lambda: node.delete("k", if_match=old)):
+        with pytest.raises(gossip_node.Stale):
+            call()
+    for terms in ({"if_match": ""}, {"if_match": old}, {"if_match": old, "if_absent": True},
+                  {"context": old, "if_absent": True}):
+        with pytest.raises(gossip_node.Invalid):
+            node.put("other", b"", **terms)
+    assert node.put("k", b"1", if_absent=True, once="first") == dot and node.token() == token
+    node.delete("k", if_match=node.get("k").context)
+    node.put("k", b"3", if_absent=True)
+
+
+@plain
+def test_threads_lose_no_change(node):
+    with ThreadPoolExecutor(8) as pool:
+        results = list(pool.map(lambda _: int(node.update("k", add_one)), range(400)))
+    assert node.get("k").all == [b"400"] and sorted(results) == list(range(1, 401))
+
+
+@pytest.mark.parametrize("place", ["connect"], indirect=True)
+def test_processes_lose_no_change(place, node):
+    with contextlib.ExitStack() as undo:
+        children = [undo.enter_context(program("""
+            node = gossip_node.connect(sys.argv[1])
+            for _ in range(50):
+                node.update("k", lambda old: b"%d" % (int(old or 0) + 1))
+            """, place.folder / "n1")) for _ in range(8)]
+        assert [child.wait(PATIENCE) for child in children] == [0] * 8
+    assert node.get("k").all == [b"400"]
+
+
+@plain
+def test_one_of_twenty_creates(node):
+    def create(number):
+        with contextlib.suppress(gossip_node.Stale):
+            return node.put("k", b"%d" % number, if_absent=True) and b"%d" % number
+
+    with ThreadPoolExecutor(20) as pool:
+        (winner,) = filter(None, pool.map(create, range(20)))
+    assert node.get("k").all == [winner]
+
+
+def test_conflicts_need_a_merge(node):
+    make_conflict(node, b"6", b"6")
+    token = node.token()
+    with pytest.raises(gossip_node.Conflict):
+        node.update("k", add_one)
+    with pytest.raises(TypeError):
+        node.update("k", None, lambda values: None)
+    assert node.update("k", None, max) == b"6" and node.update("none", lambda old: old) is None
+    assert node.token() == token
+    assert node.update("k", None, b"".join) == b"66" and node.get("k").all == [b"66"]
+    assert node.update("k", lambda old: None, ttl=5) is None and node.get("k") is None
+
+
+def test_both_sides_of_a_partition_stay(place, node):
+    other = place.start("n2", node)
+    assert other.wait_caught_up(PATIENCE)
+    gossip("stop", "--dir", place.folder / "n2")
+    node.update("k", lambda old: b"a")
+    gossip("stop", "--dir", place.folder / "n1")
+    other = place.start("n2")
+    other.update("k", lambda old: b"b")
+    node = place.start("n1", join=other.status()["address"])
+    assert node.wait(other.token(), PATIENCE)
+    with pytest.raises(gossip_node.Conflict):
+        node.update("k", lambda old: old + b"c")
+    assert node.update("k", lambda old: old + b"c", lambda values: b"".join(sorted(values))) == b"abc"
+
+
+def test_the_longest_ttl_stays(node):
+    for ttls, given, expected in ((900, 800), None, 900000), ((900, None), None, None), ((900, None), 700, 700000):
+        make_conflict(node, b"1", b"2", ttls=ttls)
+        node.update("k", add_one, max, ttl=given)
+        assert [value.get("ttl_ms") for value in node.ask("GET /v1/value?key=k")["values"]] == [expected]
+
+
+@plain
+def test_the_timeout_ends_the_tries(node, monkeypatch):
+    monkeypatch.setattr(gossip_node._update, "ANSWER_S", PATIENCE)
+    with pytest.raises(gossip_node.TimedOut, match="Nothing was written"):
+        node.update("k", lambda old: node.put("k", b"other") and b"mine", timeout=0.01)
+    assert node.get("k").all == [b"other"]
+
+
+def test_a_put_that_drops_a_value_warns_once(node, caplog):
+    gossip_node._update._warned_lines.clear()
+    for pick, count in ((lambda value: value.all[0], 0), (lambda value: value.data, 1), (lambda value: value.data, 1)):
+        make_conflict(node, b"1", b"1")
+        value = node.get("k")
+        node.put("k", add_one(pick(value)), context=value.context)
+        assert node.get("k").all == [b"2"] and caplog.text.count("drops values of 'k'") == count
+
+
+def test_pruned_names_the_argument_of_python(place, node):
+    node.publish(b"")
+    token = node.token()
+    node.publish(b"")
+    gossip("prune", "--dir", place.folder / "n1", "--older-than", "0s")
+    with pytest.raises(gossip_node.Pruned, match="accept_loss=True"):
+        next(node.events(token))
