@@ -133,6 +133,8 @@ static bool read_header(struct http_reader *reader, char *line, struct framing *
             return false;
         framing->has_exit = true;
         head->exit_code = (int)number;
+    } else if (strcasecmp(line, "Gossip-Complete") == 0) {
+        head->is_complete = strcmp(value, "yes") == 0;
     } else if (strcasecmp(line, "Gossip-Notice") == 0) {
         for (size_t i = 0; i < size; i++)
             if (value[i] < ' ' || value[i] > '~')

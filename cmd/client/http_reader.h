@@ -38,6 +38,7 @@ enum { HTTP_NOTICE_SIZE = 768 };
 struct http_head {
     int status;                    /* 200 to 599. */
     int exit_code;                 /* From the header Gossip-Exit; -1 without it. */
+    bool is_complete;              /* The header Gossip-Complete says yes. */
     char notice[HTTP_NOTICE_SIZE]; /* From the header Gossip-Notice; empty without it. */
 };
 

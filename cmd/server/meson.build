@@ -6,6 +6,7 @@ server_sources = files(
   'api/backup.c',
   'api/batch.c',
   'api/census.c',
+  'api/completeness.c',
   'api/export.c',
   'api/exposition.c',
   'api/faults.c',

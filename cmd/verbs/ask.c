@@ -73,6 +73,8 @@ static void add_target(const struct ask *ask, struct text *target)
         client_add_argument(target, ask->arguments[i].name, ask->arguments[i].value);
     if (wants_colour(ask))
         client_add_argument(target, "colour", "1");
+    if (ask->wants_complete)
+        text_print(target, "&complete=1&timeout_ms=%" PRIu32, ask->retry_ms);
     if (ask->received_by > 0)
         text_print(target, "%creceived_by=%" PRIu64 "&timeout_ms=%" PRIu32,
                    ask->arguments[0].name ? '&' : '?', ask->received_by, ask->retry_ms);
@@ -302,6 +304,24 @@ static bool tries_again(const struct ask *ask, struct client *client, const stru
     return true;
 }
 
+/* A view of 0.4.0 obeys the argument without saying so, and one of 0.3.0 says that it does not. */
+static bool has_ignored_complete(const struct ask *ask, const struct http_head *head)
+{
+    return (ask->wants_complete && !head->is_complete) ||
+           strstr(head->notice, "the argument complete is not known");
+}
+
+/* A verb that asks many times shows a notice only once. */
+static void tell_notice(const char notice[HTTP_NOTICE_SIZE])
+{
+    static char last[HTTP_NOTICE_SIZE];
+
+    if (!*notice || strcmp(notice, last) == 0)
+        return;
+    complain("%s", notice);
+    memcpy(last, notice, strlen(notice) + 1);
+}
+
 static enum exit_code ask_node(const struct ask *ask, struct client *client,
                                const struct directory *directory, struct tries *tries)
 {
@@ -325,8 +345,12 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
         return EXIT_TIMED_OUT;
     if (head.status != 200 && !ask->whole)
         return read_error(ask, client, directory->path, &head, tries);
-    if (*head.notice)
-        complain("%s", head.notice);
+    if (has_ignored_complete(ask, &head)) {
+        complain("the node on %s is too old for --complete; start it with this version",
+                 directory->path);
+        return EXIT_NO;
+    }
+    tell_notice(head.notice);
     code = copy_answer(ask, client, directory->path, tries);
     if (code == EXIT_OK && head.status != 200)
         code = head.exit_code > 0 ? (enum exit_code)head.exit_code : EXIT_NO;
@@ -382,7 +406,7 @@ static enum exit_code write_response(const struct ask *ask, const struct api_res
 
 static enum exit_code ask_files(const struct ask *ask, struct files *files)
 {
-    struct api_argument arguments[ASK_ARGUMENTS_MAX + 1] = {
+    struct api_argument arguments[ASK_ARGUMENTS_MAX + 2] = {
         {"colour", wants_colour(ask) ? "1" : "0", 1}};
     size_t count = 1;
     struct api *api;
@@ -392,6 +416,8 @@ static enum exit_code ask_files(const struct ask *ask, struct files *files)
     for (size_t i = 0; i < ASK_ARGUMENTS_MAX && ask->arguments[i].name; i++)
         arguments[count++] = (struct api_argument){ask->arguments[i].name, ask->arguments[i].value,
                                                    strlen(ask->arguments[i].value)};
+    if (ask->wants_complete)
+        arguments[count++] = (struct api_argument){"complete", "1", 1};
     if (api_create(&(struct api_options){.gossip = files->gossip, .identity = files->identity},
                    &api) < 0) {
         complain("no memory to open the node's files; free some and try again");
@@ -446,8 +472,9 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
     for (int i = 0; i < LOCKED_TRIES; i++) {
         code = client_connect(&directory, &client);
         if (code == EXIT_OK) {
-            client.patience_ms =
-                ask->received_by > 0 ? (int)ask->retry_ms + PATIENCE_MS : ask->patience_ms;
+            client.patience_ms = ask->received_by > 0 || ask->wants_complete
+                                     ? (int)ask->retry_ms + PATIENCE_MS
+                                     : ask->patience_ms;
             client.lives = ask->files ? &directory : NULL; /* Reading events can take long. */
             code = ask_node(ask, &client, &directory, tries);
             client_close(&client);

@@ -28,6 +28,7 @@ struct ask {
     const char *context;
     uint32_t retry_ms;    /* How long to repeat a request that the node cannot serve yet. */
     uint64_t received_by; /* For writes: wait up to retry_ms more for so many other members. */
+    bool wants_complete;  /* For reads: wait up to retry_ms until the node has its values. */
     bool plain;
     bool files;          /* Works on a stopped node too. */
     struct text *answer; /* Write the answer here; NULL: to standard output. */
@@ -55,6 +56,11 @@ struct ask {
         OPTION_AMOUNT(type, question.received_by, MEASURE_COUNT, 1, 1, UINT32_MAX),                \
         .text = "answer only when K other members have saved it too. After --timeout the exit "    \
                 "code is 4, and it is written all the same"                                        \
+    }
+#define ASK_COMPLETE_OPTION(type)                                                                  \
+    {                                                                                              \
+        .name = "complete", .since = 5, OPTION_FLAG(type, question.wants_complete),                \
+        .text = "wait until the node has its values; a new or restarted one may lack some"         \
     }
 #define ASK_TIMEOUT(type) OPTION_SECONDS(type, question.retry_ms, 0, ASK_RETRY_MAX_MS)
 

@@ -105,7 +105,9 @@ static const struct command_option get_options[] = {
     {.name = "newest",
      OPTION_FLAG(struct get_options, newest),
      .text = "of several values take the newest, which is the same at every node that has them"},
-    KEYED_TIMEOUT_OPTION(struct get_options, "the node indexes its keys"),
+    ASK_COMPLETE_OPTION(struct get_options),
+    KEYED_TIMEOUT_OPTION(struct get_options,
+                         "the node indexes its keys, or lacks its values for --complete"),
     {.name = NULL},
 };
 
@@ -115,7 +117,7 @@ const struct command command_get = {
     .offers = OFFER_KEY,
     .takes_text = true,
     .summary = "print the value of a key, or all if they conflict",
-    .usage = "[--dir D] [--newest] [--timeout TIME] [--json] KEY",
+    .usage = "[--dir D] [--newest] [--complete] [--timeout TIME] [--json] KEY",
     .text =
         "Prints the value of KEY, byte for byte; on a terminal, control characters are escaped.\n"
         "Works on a running and on a stopped node.\n",

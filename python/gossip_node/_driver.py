@@ -37,6 +37,7 @@ class Reading(NamedTuple):
 
     value: Value | None
     ttls_ms: list[int]  # Of each value; 0: it has none.
+    is_complete: bool = True  # False: the node says that it lacks its values.
 
 
 class Request(NamedTuple):
@@ -116,7 +117,8 @@ class Driver(ABC):
     def write(self, reply: Reply[str], write: Write) -> None: ...
 
     @abstractmethod
-    def get(self, reply: Reply[Reading], key: bytes) -> None: ...
+    def get(self, reply: Reply[Reading], key: bytes, complete: bool) -> None:
+        """With complete, it first waits until the node has its values."""
 
     @abstractmethod
     def token(self, reply: Reply[str]) -> None: ...
@@ -138,8 +140,8 @@ class Driver(ABC):
         """writes is one list of puts_of()."""
         _call_each(self.write, reply, writes)
 
-    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes]) -> None:
-        _call_each(self.get, reply, keys)
+    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:
+        _call_each(lambda part, key: self.get(part, key, complete), reply, keys)
 
     def view(self, reply: Reply[None], copy: Copy) -> None:
         self.keep(copy)

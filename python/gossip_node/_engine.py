@@ -52,6 +52,8 @@ class Engine(Driver):
         self._views: list[_View] = []
         self._readers: list[_Reader] = []
         self._names: dict[int, str] = {}  # Of authors, until the node runs again.
+        self._lacks: bool | None = None  # The same for _lacks_values().
+        self._gets: list[tuple[Reply[Reading], bytes]] = []  # They wait for the values.
 
     @property
     def deadline(self) -> float:
@@ -63,6 +65,8 @@ class Engine(Driver):
         self.moment += 1
         self.is_behind = False
         self._names.clear()
+        self._lacks = None
+        self._retry_gets()
         self._views = [view for view in self._views if self._advance(view)]
         self._pop_results()
         self._waits = [wait for wait in self._waits if self._goes_on(*wait)]
@@ -75,6 +79,8 @@ class Engine(Driver):
             reply.fail(error)
         for waiter, _, _ in self._waits:
             waiter.fail(error)
+        while self._gets:
+            self._gets.pop()[0].fail(error)
         for reader in self._readers:
             reader.feed.fail(error)
         self._tickets.clear()
@@ -140,13 +146,33 @@ class Engine(Driver):
 
     # Values.
 
-    def get(self, reply: Reply[Reading], key: bytes) -> None:
+    def _lacks_values(self) -> bool:
+        """A node that cannot say has failed, and the read itself then reports that."""
+        if self._lacks is None:
+            health = c.gossip_health(ctypes.sizeof(c.gossip_health))
+            result = self.library.health(self.node, self.library.peer_count(self.node), health)
+            self._lacks = result >= 0 and bool(health.lacks_values)
+        return self._lacks
+
+    def _retry_gets(self) -> None:
+        waiting, self._gets = self._gets, []
+        for reply, key in waiting:
+            try:
+                if not reply.is_abandoned:
+                    self.get(reply, key, True)
+            except Error as error:
+                reply.fail(error)
+
+    def get(self, reply: Reply[Reading], key: bytes, complete: bool) -> None:
+        if complete and self._lacks_values():
+            return self._gets.append((reply, key))
         doing = f"get {key.decode()!r:.80}"
         values = ctypes.c_void_p()
         query = c.gossip_query(ctypes.sizeof(c.gossip_query), key)
         check(self.library.values_open(self.node, query, values), doing)
         try:
-            reply.set(self._reading_of(values, doing))
+            reading = self._reading_of(values, doing)
+            reply.set(reading._replace(is_complete=False) if self._lacks_values() else reading)
         finally:
             self.library.values_close(values)
 

@@ -13,6 +13,7 @@ from ._driver import Port, Write
 from ._errors import Closed, Invalid, Old, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
+from ._system import logger
 
 T = TypeVar("T")
 C = TypeVar("C")
@@ -134,6 +135,15 @@ class BaseNode:
     """For writes, and for each call that has no timeout of its own; None: without end. It is not
     for the calls that wait for events (wait(), wait_caught_up() and iterators), for close(), or for
     a Node's start."""
+
+    _has_warned = False
+
+    def _note_read(self, is_complete: bool) -> None:
+        """Warns once each time that the node lacks its values."""
+        has_warned, self._has_warned = self._has_warned, not is_complete
+        if not is_complete and not has_warned:
+            logger.warning("this node has not caught up, so keys may be missing or old; "
+                           "read with complete=True to wait for them")
 
     def _limit(self, timeout: Seconds) -> float:
         return seconds_of(self.timeout if timeout is None else timeout)

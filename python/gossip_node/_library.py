@@ -42,6 +42,11 @@ class gossip_publication(Structure):
                 ("condition", c_uint64)]
 
 
+class gossip_health(Structure):
+    _fields_ = [("size", c_size_t), ("progress", c_int), ("for_ms", c_uint64), ("author", ctypes.c_uint8 * 16),
+                ("seq", c_uint64), ("holder", c_size_t), ("lacks_values", c_bool), ("has_caught_up", c_bool)]
+
+
 class gossip_result(Structure):
     _fields_ = [("ticket", c_uint64), ("error", c_int), ("dot", gossip_dot), ("repeated", c_bool)]
 
@@ -112,7 +117,9 @@ Functions = dict[str, tuple[Any, ...]]
 CORE: Functions = {
     "author_name": (SLOW, c_int, c_void_p, c_uint32, c_char_p, c_size_t),
     "has": (QUICK, c_int, c_void_p, c_char_p),
+    "health": (QUICK, c_int, c_void_p, c_size_t, POINTER(gossip_health)),
     "last_delivery": (QUICK, c_uint64, c_void_p),
+    "peer_count": (QUICK, c_size_t, c_void_p),
     "publish_with": (QUICK, c_int, c_void_p, POINTER(gossip_publication), POINTER(c_uint64)),
     "reader_accept_loss": (SLOW, c_int, c_void_p),
     "reader_close": (QUICK, None, c_void_p),

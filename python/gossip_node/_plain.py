@@ -241,12 +241,15 @@ class Node(BaseNode):
                 update.check_time()
         return update.result
 
-    def _read(self, key: bytes, seconds: float) -> Reading:
-        return cast(Reading, self._call(seconds, self._port.driver.get, key))
+    def _read(self, key: bytes, seconds: float, complete: bool = False) -> Reading:
+        reading: Reading = self._call(seconds, self._port.driver.get, key, complete)
+        self._note_read(reading.is_complete)
+        return reading
 
-    def get(self, key: str, *, timeout: Seconds = None) -> Value | None:
-        """The values of a key; None if it has none."""
-        return self._read(encode(key, "key"), self._limit(timeout)).value
+    def get(self, key: str, *, complete: bool = False, timeout: Seconds = None) -> Value | None:
+        """The values of a key; None if it has none. A new or restarted node may lack values: then this
+        logs a warning, or with complete=True waits for them."""
+        return self._read(encode(key, "key"), self._limit(timeout), complete).value
 
     def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
                  timeout: Seconds = None) -> list[str]:
@@ -264,12 +267,14 @@ class Node(BaseNode):
             raise again(unconfirmed)
         return dots
 
-    def get_many(self, keys: Iterable[str], *, timeout: Seconds = None) -> dict[str, Value]:
+    def get_many(self, keys: Iterable[str], *, complete: bool = False,
+                 timeout: Seconds = None) -> dict[str, Value]:
         """Those of the keys that have a value. Unlike a view, they may be of different moments."""
         found: dict[str, Value] = {}
         for part in gets_of(keys):
-            values = self._call(self._limit(timeout), self._port.driver.get_many, part)
-            found.update((key.decode(), value) for key, (value, _) in zip(part, values) if value)
+            values = self._call(self._limit(timeout), self._port.driver.get_many, part, complete)
+            self._note_read(values[0].is_complete)
+            found.update((key.decode(), value) for key, (value, *_) in zip(part, values) if value)
         return found
 
     def view(self, prefix: str = "", *, complete: bool = False, renewals: bool = True,
@@ -281,6 +286,7 @@ class Node(BaseNode):
         try:
             self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()
+            self._note_read(view.is_complete)
         except BaseException:
             view.close()
             raise

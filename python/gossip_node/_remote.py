@@ -93,8 +93,13 @@ def _value_of(line: dict[str, Any]) -> Value | None:
                  tuple(map(_time_of, found))) if found else None
 
 
-def _reading_of(line: dict[str, Any]) -> Reading:
-    return Reading(_value_of(line), [value.get("ttl_ms", 0) for value in line["values"]])
+def _is_complete(link: Link) -> bool | None:
+    """None: the node is too old to say."""
+    return {"yes": True, "no": False}.get(link.headers.get("gossip-complete", ""))
+
+
+def _reading_of(line: dict[str, Any], is_complete: bool | None) -> Reading:
+    return Reading(_value_of(line), [value.get("ttl_ms", 0) for value in line["values"]], is_complete is not False)
 
 
 class _Stream:
@@ -348,7 +353,7 @@ class Remote(Threaded):
         link = yield from self._accept(doing, method, target, body)
         return json.loads((yield from self._finish(doing, link)))
 
-    def _fetch_many(self, verb: str, method: str, target: str, lines: list[bytes]) -> Steps[Any]:
+    def _fetch_many(self, verb: str, method: str, target: str, lines: list[bytes]) -> Steps[tuple[Any, bool | None]]:
         doing = f"{verb} many values"
         link = yield from self._begin(doing, method, target, b"\n".join(lines) + b"\n")
         answers = (yield from self._finish(doing, link)).splitlines()
@@ -362,7 +367,7 @@ class Remote(Threaded):
                 doing = f"{verb} {key!r:.80}"
             raise of_answer(doing, link.status, error, int(link.headers.get("gossip-error", 0)),
                             int(link.headers.get("gossip-exit", 0)))
-        return json.loads(b"[%b]" % b",".join(answers))
+        return json.loads(b"[%b]" % b",".join(answers)), _is_complete(link)
 
     def _fetch_token(self, doing: str) -> Steps[str]:
         return str((yield from self._fetch(doing, "GET", "/v1/clock?token=1"))["token"])
@@ -425,19 +430,34 @@ class Remote(Threaded):
 
         self._queue(reply, steps(), write.received_by > 0)
 
-    def get(self, reply: Reply[Reading], key: bytes) -> None:
+    def _read(self, reply: Reply[Any], fetch: Callable[[], Steps[tuple[Any, bool | None]]], complete: bool) -> None:
+        """fetch returns the result, and what the node says of its values."""
         def steps() -> Steps[None]:
-            doing = f"get {key.decode()!r:.80}"
-            reply.set(_reading_of((yield from self._fetch(doing, "GET", _target("/v1/value", key=key)))))
+            while True:
+                result, is_complete = yield from fetch()
+                if is_complete or not complete:
+                    return reply.set(result)
+                if is_complete is None:
+                    raise Old("cannot read: the node is too old for complete=True; start it with this version")
+                yield Wait(until=time.monotonic() + RETRY_S)
 
-        self._queue(reply, steps())
+        self._queue(reply, steps(), complete)
+
+    def get(self, reply: Reply[Reading], key: bytes, complete: bool) -> None:
+        def fetch() -> Steps[tuple[Reading, bool | None]]:
+            doing = f"get {key.decode()!r:.80}"
+            link = yield from self._accept(doing, "GET", _target("/v1/value", key=key))
+            line = json.loads((yield from self._finish(doing, link)))
+            return _reading_of(line, _is_complete(link)), _is_complete(link)
+
+        self._read(reply, fetch, complete)
 
     def put_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
         def steps(first: Write) -> Steps[None]:
             target = _target("/v1/values", ttl_ms=first.ttl_ms or None,
                              received_by=first.received_by or None, timeout_ms=first.timeout_ms or None)
             lines = [_escaped(write.key) + b"\t" + _escaped(write.data) for write in writes]
-            answers = yield from self._fetch_many("put", "PUT", target, lines)
+            answers, _ = yield from self._fetch_many("put", "PUT", target, lines)
             self.moment += 1
             self.answer_once_shown(reply, [answer["dot"] for answer in answers], None)
 
@@ -445,12 +465,12 @@ class Remote(Threaded):
             return super().put_many(reply, writes)
         self._queue(reply, steps(writes[0]), writes[0].received_by > 0)
 
-    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes]) -> None:
-        def steps() -> Steps[None]:
-            lines = yield from self._fetch_many("get", "POST", "/v1/values/get", list(map(_escaped, keys)))
-            reply.set(list(map(_reading_of, lines)))
+    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:
+        def fetch() -> Steps[tuple[list[Reading], bool | None]]:
+            lines, is_complete = yield from self._fetch_many("get", "POST", "/v1/values/get", list(map(_escaped, keys)))
+            return [_reading_of(line, is_complete) for line in lines], is_complete
 
-        self._queue(reply, steps())
+        self._read(reply, fetch, complete)
 
     def token(self, reply: Reply[str]) -> None:
         def steps() -> Steps[None]:

@@ -34,7 +34,7 @@ def warn_of_loss(key: str, context: str | None) -> None:
     line = caller.f_code.co_filename, caller.f_lineno
     if line not in _warned_lines:
         _warned_lines.add(line)
-        log = _system.logger.log if _system.may_wait() else _system.log
+        log: Callable[[int, str], None] = _system.logger.log if _system.may_wait() else _system.log
         log(logging.WARNING, f"{line[0]}:{line[1]}: this put drops values of {key!r}: the key had several, "
                              "and .data is only the newest. Use update() with merge, or .all[0] if you "
                              "mean to drop the others")

@@ -235,12 +235,15 @@ class Node(BaseNode):
                 update.check_time()
         return update.result
 
-    async def _read(self, key: bytes, seconds: float) -> Reading:
-        return cast(Reading, await self._call(seconds, self._port.driver.get, key))
+    async def _read(self, key: bytes, seconds: float, complete: bool = False) -> Reading:
+        reading: Reading = await self._call(seconds, self._port.driver.get, key, complete)
+        self._note_read(reading.is_complete)
+        return reading
 
-    async def get(self, key: str, *, timeout: Seconds = None) -> Value | None:
-        """The values of a key; None if it has none."""
-        return (await self._read(encode(key, "key"), self._limit(timeout))).value
+    async def get(self, key: str, *, complete: bool = False, timeout: Seconds = None) -> Value | None:
+        """The values of a key; None if it has none. A new or restarted node may lack values: then this
+        logs a warning, or with complete=True waits for them."""
+        return (await self._read(encode(key, "key"), self._limit(timeout), complete)).value
 
     async def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
                        timeout: Seconds = None) -> list[str]:
@@ -256,12 +259,14 @@ class Node(BaseNode):
             raise again(unconfirmed)
         return dots
 
-    async def get_many(self, keys: Iterable[str], *, timeout: Seconds = None) -> dict[str, Value]:
+    async def get_many(self, keys: Iterable[str], *, complete: bool = False,
+                       timeout: Seconds = None) -> dict[str, Value]:
         """Those of the keys that have a value. Unlike a view, they may be of different moments."""
         found: dict[str, Value] = {}
         for part in gets_of(keys):
-            values = await self._call(self._limit(timeout), self._port.driver.get_many, part)
-            found.update((key.decode(), value) for key, (value, _) in zip(part, values) if value)
+            values = await self._call(self._limit(timeout), self._port.driver.get_many, part, complete)
+            self._note_read(values[0].is_complete)
+            found.update((key.decode(), value) for key, (value, *_) in zip(part, values) if value)
         return found
 
     async def view(self, prefix: str = "", *, complete: bool = False, renewals: bool = True,
@@ -273,6 +278,7 @@ class Node(BaseNode):
         try:
             await self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()
+            self._note_read(view.is_complete)
         except BaseException:
             view.close()
             raise

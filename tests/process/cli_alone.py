@@ -10,7 +10,7 @@ import shutil
 import sys
 import unittest
 
-from fixture import NO, OWN_ADDRESS, TIMED_OUT, Connection, wait_until
+from fixture import NO, OK, OWN_ADDRESS, TIMED_OUT, Connection, wait_until
 from members import MembersFixture
 
 ALONE = "--join", OWN_ADDRESS.replace(":0", ":9"), "--alone-after", "1ms"
@@ -48,6 +48,29 @@ class AloneTest(MembersFixture):
                 self.assertEqual(self.start_alone(name), "no-values", name)
                 self.do(name, "put", "k", "v")
                 self.down(name)
+
+    def test_reads_without_values(self):
+        self.do("a", "put", "k", "v")
+        self.down("a")
+        self.init("b", cluster=self.key)
+        self.up("b", "--join", self.running["a"].address, "--alone-after", "1ms")
+        for verb, code in ("get", NO), ("keys", OK), ("view", OK):
+            result = self.call("b", verb, "k")
+            self.assertEqual((result.code, result.err.count("has not caught up")), (code, 1), result)
+        for verb in "get", "keys":
+            self.check(self.call("b", verb, "--complete", "--timeout", "1ms", "k"), TIMED_OUT, out=b"", err="lacks")
+        clients = [Connection(self.path("b")) for _ in range(5)]
+        for client, target in zip(clients, ["value?key=k&", "value?key=k&", "keys?", "keys.json?", "values/get?"]):
+            self.addCleanup(client.close)
+            client.request("POST" if "get" in target else "GET", f"/v1/{target}complete=1", "k")
+        self.assertEqual(self.readiness("b"), "no-values")
+        clients.pop(0).close()
+        self.up("a")
+        for client in clients:
+            with client.getresponse() as response:
+                self.assertEqual(response.headers["Gossip-Complete"], "yes")
+                self.assertIn(b'"key":"k","count":1', response.read())
+        self.assertEqual(self.call("b", "get", "k").err, "")
 
     def stop_both(self):
         self.add("b")

@@ -274,3 +274,19 @@ def test_the_timeout_of_the_connection_ends_a_write_that_is_held_back(place):
     getattr(node, "inner", node).timeout = 0.01
     with pytest.raises(gossip_node.TimedOut):
         node.put_many({"a": b"", "b": b""}, received_by=1, timeout=0.01)
+
+
+def test_reads_say_that_the_node_lacks_its_values(place, caplog):
+    first = place.start("n1", listen=OWN_ADDRESS)
+    first.put("k", b"v")
+    address = first.status()["address"]
+    gossip("stop", "--dir", place.folder / "n1")
+    gossip("init", "--dir", place.folder / "n2", "--name", "n2", "--cluster", place.folder / "n1/cluster.key")
+    node = place.start("n2", join=address)
+    assert (node.get("k"), node.get_many(["k"]), len(node.view())) == (None, {}, 0)
+    assert caplog.text.count("has not caught up") == 1
+    for call, keys in (node.get, "k"), (node.get_many, ["k"]):
+        with pytest.raises(gossip_node.TimedOut):
+            call(keys, complete=True, timeout=0.05)
+    place.start("n1", listen=address)
+    assert node.get("k", complete=True, timeout=PATIENCE).data == b"v"

@@ -8,7 +8,7 @@ from support import ROOT
 
 from gossip_node import _errors, _library
 
-HEADERS = ["gossip.h", "reader.h", "server.h", "sim.h", "values.h", "view.h"]
+HEADERS = ["gossip.h", "membership.h", "reader.h", "server.h", "sim.h", "values.h", "view.h"]
 
 
 def compile_c(lines):
@@ -23,7 +23,7 @@ def holds(condition):
 
 
 def is_pointer(kind):
-    return issubclass(kind, (ctypes.c_void_p, ctypes.c_char_p, ctypes._Pointer, ctypes._CFuncPtr))
+    return issubclass(kind, (ctypes.c_void_p, ctypes.c_char_p, ctypes._Pointer, ctypes._CFuncPtr, ctypes.Array))
 
 
 def is_like(expression, kind):

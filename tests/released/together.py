@@ -25,7 +25,7 @@ IS_BEFORE_THIRD = VERSION in ("0.1.0", "0.2.0")
 IS_BEFORE_FOURTH = IS_BEFORE_THIRD or VERSION == "0.3.0"
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from fixture import GOSSIP, NO, OK, OWN_ADDRESS, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
+from fixture import GOSSIP, NO, OK, OWN_ADDRESS, CommandFixture, Connection, gossip, wait_until  # pylint: disable=wrong-import-position
 from set_back import put_back, set_back  # pylint: disable=wrong-import-position
 
 MANY = 3000
@@ -222,8 +222,10 @@ class LoneNodeTest(TogetherFixture):
             a.stop()
             a.start(options=options)
             a.wait_ready()
-            problems = gossip("status", "--dir", a.directory, "--exit-code").err
-            self.assertEqual("no-values" not in problems, IS_BEFORE_FOURTH, problems)
+            connection = Connection(a.directory)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/readyz")
+            self.assertEqual(connection.getresponse().status, 200 if IS_BEFORE_FOURTH else 503)
 
 
 class ArgumentsTest(TogetherFixture):
@@ -233,6 +235,13 @@ class ArgumentsTest(TogetherFixture):
         done = subprocess.run([sys.executable, "-Bc", "import gossip_node; gossip_node.connect(%r).%s" % (member.directory, call)],
                               cwd=os.path.join(HERE, "../../python"), capture_output=True, text=True, check=False)
         return done.stderr
+
+    @unittest.skipIf(IS_FIRST, "0.1.0 has no values")
+    def test_complete(self):
+        old = self.member("old", RELEASE)
+        for verb in "get", "keys":
+            self.check(gossip(verb, "--dir", old.directory, "--complete", "k"), NO, out=b"", err="too old")
+        self.assertIn("gossip_node.Old", self.python(old, "get('k', complete=True)"))
 
     def test_conditions(self):
         old = self.member("old", RELEASE)

@@ -322,7 +322,8 @@ void api_handle(struct api *api, const struct api_request *request,
         *ret_response = checked;
         return;
     } else if (routed.route->handle) {
-        handle_subject(api, routed.route->handle, &routed, ret_response);
+        if (!api_put_read_off(api, &routed, ret_response))
+            handle_subject(api, routed.route->handle, &routed, ret_response);
     } else {
         api_handle_publish(api, &routed, ret_response);
     }
@@ -332,5 +333,6 @@ void api_handle(struct api *api, const struct api_request *request,
     }
     if (ret_response->notice.size == 0 && checked.notice.size > 0)
         text_add(&ret_response->notice, checked.notice.data);
+    api_tell_completeness(api, &routed, ret_response);
     api_response_clear(&checked);
 }

@@ -72,6 +72,7 @@ struct api_request {
     const struct route *route; /* Set by api_handle(). */
     enum api_asker asker;
     bool is_verb;        /* Of the operator's command, for which some room is held back. */
+    bool may_wait;       /* The caller can ask again later: see api_response.retry. */
     bool is_python;      /* Its head is like that of the Python package. */
     bool wants_events;   /* It prefers text/event-stream. */
     const char *last_id; /* The header Last-Event-ID; or NULL. */
@@ -80,6 +81,8 @@ struct api_request {
     size_t size;
     bool plain; /* Answer in text for people, not in JSON. Errors are always JSON. */
 };
+
+enum api_retry { RETRY_NONE, RETRY_WHEN_COMPLETE, RETRY_AFTER_START };
 
 struct api_response {
     /* True: the answer comes later, and the fields from status on are empty. For publications,
@@ -97,10 +100,15 @@ struct api_response {
     struct api_wait *wait;
     uint32_t timeout_ms;
 
+    /* Set if a read is put off. Handle the request again, without may_wait, once api_may_retry() or
+     * after timeout_ms. */
+    enum api_retry retry;
+
     int status;               /* The HTTP status. */
     enum exit_code exit_code; /* The exit code for the `gossip` command. */
     int error;                /* Of enum gossip_error, if that is the result of a write. */
     const char *type;         /* "application/json" ... */
+    const char *complete;     /* For a read of values: "yes" or "no". Else NULL. */
     char allow[32];           /* With status 405: the methods that the path takes. */
     struct text notice;       /* A hint for the reader beside the answer; usually empty. */
     struct text body;
@@ -140,6 +148,9 @@ void api_give_up(struct api_response *response, bool plain);
 /* Answers a waiting request if its condition is true, or if is_late. Returns whether it did. */
 bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
                    struct api_response *ret_response);
+
+/* Whether a read that was put off can be answered now. */
+bool api_may_retry(struct api *api, const struct api_response *response);
 
 /* Answers a waiting request when the node ends. */
 void api_wait_give_up(struct api_response *ret_response);

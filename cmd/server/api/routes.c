@@ -21,6 +21,7 @@
     .method = (method_), .path = (path_), .name = (name_), .text = (text_)
 #define FOR(asker) .least = API_##asker
 #define SLOW       .is_slow = true
+#define VALUES     .reads_values = true
 
 #define WRITING \
     TYPED(BYTES, "once", "1 to 64 bytes; a repeated request writes nothing", 0), \
@@ -37,6 +38,9 @@
     TEXT("if", "unchanged: only if the key still has that context; absent: only if it has no value"), \
     COUNT("context_size", "the body has a context of this length, after a cursor"), \
     WRITING
+#define COMPLETE \
+    FLAG("complete", "wait until the node has its values"), \
+    TIMEOUT("how long to wait for that (60000)")
 #define CLUSTER_KEY "the cluster's secret key; empty if the node has the right"
 
 const struct route_parameter route_common[] = {
@@ -54,10 +58,10 @@ const struct route routes[] = {
      .parameters = TAKES(FLAG("lines", "each line of the body is an event"), WRITING),
      .body = "the payload", .answer = "Written", .other_type = API_LINES},
     {ROUTE("GET", "/v1/value", "get", "The values of a key, the newest first, and its context."),
-     FOR(READER),
+     FOR(READER), VALUES,
      .parameters = TAKES(NEEDED("key", "1 to 256 bytes of UTF-8"),
                          FLAG("newest", "only the newest value"),
-                         FLAG("base", "also the newest value that all of them replace")),
+                         FLAG("base", "also the newest value that all of them replace"), COMPLETE),
      .answer = "{key:string,count:integer,values:[Value],base?:Value,base_pruned?:boolean,"
                "concurrent_delete?:boolean,context:string}",
      .handle = api_handle_value},
@@ -76,19 +80,20 @@ const struct route routes[] = {
      .body = "lines of a key, a tab and a value; escape tabs, line ends and backslashes as in C",
      .form = ROUTE_LIST, .answer = "Written"},
     {ROUTE("POST", "/v1/values/get", "getMany", "The values of many keys."),
-     FOR(READER), SLOW,
+     FOR(READER), VALUES, SLOW,
+     .parameters = TAKES(COMPLETE),
      .body = "one key a line, escaped as for putMany", .form = ROUTE_LIST,
      .answer = "{key:string,count:integer,values:[Value],concurrent_delete?:boolean,context:string}",
      .handle = api_handle_values},
     {ROUTE("GET", "/v1/keys", "keys", "The keys that have a value."),
-     FOR(READER), SLOW,
+     FOR(READER), VALUES, SLOW,
      .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),
                          TEXT("after", "only keys after this one"),
                          COUNT("limit", "at most so many"),
-                         FLAG("conflicts", "only keys with several values")),
+                         FLAG("conflicts", "only keys with several values"), COMPLETE),
      .form = ROUTE_LIST, .answer = "{key:string,count:integer}", .handle = api_handle_keys},
     {ROUTE("GET", "/v1/view", "view", "The values of a prefix, and then each change."),
-     FOR(READER), SLOW,
+     FOR(READER), VALUES, SLOW,
      .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),
                          FLAG("unsorted", "keys in any order, which is faster"),
                          TEXT("after", "the cursor of a line current"),

@@ -39,6 +39,7 @@ struct route {
     enum route_form form;
     enum api_asker least;   /* The last who may ask; by default only the operator. */
     bool is_slow;           /* It streams, waits, or needs its body. */
+    bool reads_values;      /* It takes the argument complete. */
     const char *answer;     /* The shape of the JSON, or of each line: see openapi.c. */
     const char *other_type; /* Of the answer, if the request asks for it; or NULL. */
     /* Without either, the request is a publication. */

@@ -93,6 +93,13 @@ void api_answer_as(struct api_response *response, const char *type);
 void api_answer(struct api_response *response, bool plain);
 void api_answer_lines(struct api_response *response, bool plain);
 
+/* Before a read of values: returns true if it must wait for them, or has got an error for that.
+ * After the read: adds to the response whether the node has its values. */
+bool api_put_read_off(struct api *api, const struct api_request *request,
+                      struct api_response *response);
+void api_tell_completeness(struct api *api, const struct api_request *request,
+                           struct api_response *response);
+
 /* Whether the request asks for one array of JSON; and turns the lines of an answer into that. */
 bool api_wants_array(const struct api_request *request);
 void api_make_array(struct api_response *response);
