@@ -32,6 +32,11 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
  * restart from your cursor, until gossip_reader_accept_loss(). IO, DAMAGED, NOMEM; then the next
  * call tries the same event again.
  *
+ * A fork can cause PRUNED too. A put that the fork has cut off, and that a later write has
+ * replaced, is written again without its key, and no reader shows that copy. The error comes once
+ * for each such put, unless the events of this node show that you had read it. gossip_event_pop()
+ * does not tell.
+ *
  * It skips an expiry that removes nothing because you have read a renewal of the value.
  *
  * This node prunes no unread event, unless it is at its store_max. It also keeps what you have read

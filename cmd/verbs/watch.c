@@ -138,6 +138,7 @@ const struct command command_watch = {
         "\n"
         "The node prunes no event that it has yet to send to a connected watch. If events were\n"
         "pruned before, watch names them on standard error and goes on, unless --strict.\n"
+        "The same holds for a replaced put that a fork has cut off before watch showed it.\n"
         "\n"
         "If the node ends, watch exits with 3.\n",
     .json = "one object a line: as log, and delivery and cursor",

@@ -248,6 +248,7 @@ enum misfit {
     MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
     MISFIT_BASE,    /* Its cursor is short, and only the authors that it lists count. */
     MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
+    MISFIT_FORKED,  /* The dot is the copy of a write that the reader has missed: missed.h. */
 };
 
 typedef void progress_report(void *context, enum misfit misfit, struct gossip_dot dot);
@@ -271,6 +272,16 @@ int reader_check(struct gossip_reader *reader);
  * gossip_reader_next(), or READER_PASSED for one that was passed before or no longer counts. */
 enum { READER_PASSED = 2 };
 int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event);
+
+/* Whether the last step has returned PRUNED for a write that a fork has taken from the reader. Then
+ * it has shown the copy all the same, and gossip_reader_accept_loss() passes that. */
+bool reader_is_at_missed(const struct gossip_reader *reader);
+
+/* Reports such writes among the next few events; with only_next, those before the next event for
+ * applications. *ret_last is the delivery number of the last one, or 0. Call it after
+ * reader_check(), and before the first step. IO, DAMAGED, NOMEM. */
+int reader_find_missed(struct gossip_reader *reader, bool only_next, progress_report *report,
+                       void *context, uint64_t *ret_last);
 
 /* Fills notes.id for the event of the last step. */
 void reader_identify(struct gossip_reader *reader);

@@ -114,6 +114,7 @@ void gossip_reader_close(struct gossip_reader *reader)
     token_clear(&reader->claimed);
     event_copy_clear(&reader->copy);
     gossip_vclock_clear(&reader->clock);
+    free(reader->originals.hashes);
     free(reader->cursor);
     free(reader);
 }
@@ -266,6 +267,21 @@ int reader_check(struct gossip_reader *reader)
     return progress_pass_floor(&reader->progress, reader->gossip, ignore_misfit, NULL);
 }
 
+bool reader_is_at_missed(const struct gossip_reader *reader)
+{
+    return reader->is_at_missed;
+}
+
+static void pass_missed(struct gossip_reader *reader)
+{
+    const struct gossip_event_record *record = &reader->copy.record;
+
+    reader->is_at_missed = false;
+    reader->after = record->delivery;
+    progress_pass(&reader->progress, &(struct gossip_event){.dot = {record->author, record->seq},
+                                                            .hash = record->hash});
+}
+
 int gossip_reader_accept_loss(struct gossip_reader *reader)
 {
     int error = reserve(reader);
@@ -273,8 +289,13 @@ int gossip_reader_accept_loss(struct gossip_reader *reader)
 
     if (error >= 0)
         error = reader_check(reader);
+    if (error >= 0 && reader->is_at_missed) {
+        pass_missed(reader);
+        return 1;
+    }
     if (error != GOSSIP_ERR_PRUNED)
         return error;
+    reader->is_at_missed = false;
     lost = count_lost(reader);
     error = progress_pass_floor(&reader->progress, reader->gossip, ignore_misfit, NULL);
     return error < 0 ? error : lost < INT_MAX ? (int)lost : INT_MAX;
@@ -352,6 +373,7 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
     struct frame frame;
     int found = reader_check(reader);
 
+    reader->is_at_missed = false;
     if (found < 0 || reader->after >= gossip->node->delivery)
         return found;
     found = event_copy_after(gossip, reader->after, &reader->copy);
@@ -374,6 +396,10 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
     }
     frame = frame_of(reader);
     take_notes(&frame, &reader->notes);
+    found = missed_is(reader, &frame);
+    reader->is_at_missed = found > 0;
+    if (found != 0)
+        return found < 0 ? found : GOSSIP_ERR_PRUNED;
     if (reader->notes.ttl_ms > 0 && ret_event->data == NULL && reader->notes.key[0] != '\0' &&
         !reader->is_of_view && gossip->node->keys != NULL &&
         (found = judge_expiry(reader, ret_event->dot)) < 0)

@@ -4,6 +4,7 @@
 #ifndef GOSSIP_READING_H
 #define GOSSIP_READING_H
 
+#include "gossip/library/missed.h"
 #include "gossip/library/service.h"
 
 struct gossip_reader {
@@ -17,7 +18,9 @@ struct gossip_reader {
     uint64_t keep_from;   /* Pruning keeps the events from this delivery number on, */
     uint64_t keep_ms;     /* until this time. */
     uint64_t runs;        /* gossip.runs when keep_from was set. */
-    bool is_of_view;      /* It has no use for notes.is_void. */
+    bool is_of_view;      /* It has no use for notes.is_void, nor for replaced puts. */
+    bool is_at_missed;    /* The event in copy stands for a write that it has missed. */
+    struct read_originals originals;
     struct event_copy copy;
     struct gossip_vclock clock;
     struct event_notes notes;

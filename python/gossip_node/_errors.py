@@ -100,8 +100,8 @@ class Forged(Error):
 
 
 class Pruned(Error):
-    """Events that you have not read are pruned; rebuild what depends on them, and go on once with
-    accept_loss=True."""
+    """Events that you have not read are pruned, or lost in a fork; rebuild what depends on them, and go
+    on once with accept_loss=True."""
 
     code = -14
 

@@ -234,6 +234,19 @@ static void take_event(struct programs *programs, unsigned number, const struct 
     *ROOM_ADD(programs->ids, programs->id_count, programs->id_capacity) = known;
 }
 
+/* Each put that a fork has taken is a loss of its own. It excuses no other event. */
+static int accept_missed(struct programs *programs, unsigned number)
+{
+    struct gossip_reader *reader = programs->items[number].reader;
+    uint64_t unread = host_reader_unread(reader);
+    int count = gossip_reader_accept_loss(reader);
+
+    if (count >= 0 && (count != 1 || host_reader_unread(reader) <= unread))
+        checker_report(programs->world->checker, INVARIANT_CLOSED,
+                       "the reader at n%u does not pass a loss that was accepted", number + 1);
+    return count;
+}
+
 void programs_read(struct programs *programs, unsigned number, uint64_t count)
 {
     struct program *program = open_program(programs, number);
@@ -249,6 +262,10 @@ void programs_read(struct programs *programs, unsigned number, uint64_t count)
             take_event(programs, number, &event);
         if (found != GOSSIP_ERR_PRUNED)
             continue;
+        if (reader_is_at_missed(program->reader)) {
+            found = accept_missed(programs, number);
+            continue;
+        }
         if (has_accepted)
             checker_report(programs->world->checker, INVARIANT_CLOSED,
                            "the reader at n%u tells of a loss that was accepted", number + 1);

@@ -79,6 +79,38 @@ def test_checks_that_pass_too_easily_are_logged(caplog):
     assert "left out n2" in caplog.text and "held at once" in caplog.text
 
 
+@pytest.mark.parametrize("accept_loss", [False, True])
+def test_a_reader_is_told_of_a_put_that_a_fork_took_from_it(accept_loss):
+    async def main(machine):
+        machine.seen = []
+        try:
+            async for batch in machine.node.events(accept_loss=accept_loss):
+                machine.seen += [event.data for event in batch]
+        except gossip_node.Pruned:
+            machine.seen.append("told")
+
+    with Sim(1) as sim:
+        sim.program(main)
+        sim.do("""nodes shop office audit
+            at 5s put shop "open" "yes"
+            at 10s stop shop audit
+            backup shop
+            start shop
+            at 25s put shop "order/1" "tea" received-by 1
+            at 28s delete office "order/1"
+            at 30s stop shop
+            restore shop machine
+            partition shop | * for 60s
+            start shop
+            at 60s put shop "order/2" "milk"
+            at 3m start audit
+            publish shop "last"
+            at 4m expect converged""")
+        assert b"tea" in sim.machine("office").seen and sim.machine("office").seen[-1] == b"last"
+        for name in "shop", "audit":
+            assert sim.machine(name).seen[-1] == (b"last" if accept_loss else "told")
+
+
 def test_a_seed_repeats():
     logs = [], [], []
     for seed, log in zip([1, 1, 2], logs):

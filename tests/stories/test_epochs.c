@@ -170,6 +170,11 @@ static void readers_skip_a_replaced_put(struct story *story)
     assert_int_equal(gossip_reader_open(world_gossip(world, 2), NULL, &reader), GOSSIP_OK);
     while (gossip_reader_next(reader, &event) == 1)
         published += gossip_reader_key(reader) == NULL;
+    assert_int_equal(gossip_reader_next(reader, &event), GOSSIP_ERR_PRUNED);
+    assert_int_equal(gossip_reader_accept_loss(reader), 1);
+    while (gossip_reader_next(reader, &event) == 1)
+        published += gossip_reader_key(reader) == NULL;
+    assert_int_equal(gossip_reader_accept_loss(reader), 0);
     gossip_reader_close(reader);
     assert_int_equal(published, 2);
     assert_string_equal(story_values(world, 2), "4");

@@ -26,6 +26,10 @@ struct api_watch {
     uint64_t revision; /* Of the values, at the opening. */
     uint64_t left;     /* Events still to show. */
     uint64_t mark;     /* Say "current" before the event with this delivery number; 0: never. */
+    /* Writes that a fork has taken from the reader: the notice has named those up to this delivery
+     * number, ... */
+    uint64_t told;
+    uint64_t beyond; /* ... and up to this one, a new request would name no more of them. */
     bool is_strict;
     bool has_passed; /* Events that it does not show, since the last cursor that it has. */
     bool all;        /* Also show events that nodes write for themselves. */
@@ -91,6 +95,12 @@ static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot
     case MISFIT_BASE:
         text_add(notice->text, "the cursor builds on events that this node does not hold. Events "
                                "of former authors are shown again");
+        break;
+    case MISFIT_FORKED:
+        text_print(notice->text,
+                   "a fork has cut off a put, which is not shown: its copy %s:%" PRIu64
+                   " has no key",
+                   names_get(notice->names, dot.author), dot.seq);
         break;
     case MISFIT_PRUNED:
         text_print(notice->text,
@@ -163,6 +173,12 @@ static int find_start(struct api_watch *watch, const struct subject *subject,
                     ? GOSSIP_ERR_NOMEM
                 : watch->is_strict ? GOSSIP_ERR_PRUNED
                                    : GOSSIP_OK;
+    if (error >= 0 && (!watch->all || watch->only_keyed))
+        error = reader_find_missed(watch->reader, watch->is_strict, tell_misfit,
+                                   &(struct notice){subject->names, ret_notice}, &watch->told);
+    if (error >= 0 && watch->is_strict && watch->told > 0)
+        error = GOSSIP_ERR_PRUNED;
+    watch->beyond = watch->is_strict ? 0 : gossip_last_delivery(subject->gossip);
     watch->stream.needs_from = host_reader_unread(watch->reader);
     return ret_notice->failed ? GOSSIP_ERR_NOMEM : error;
 }
@@ -234,8 +250,10 @@ static int overtake(struct api_stream *stream, struct text *ret_line)
     watch->left = 0;
     json_error(
         "pruned",
-        has_missed_change(stream) && reader_check(watch->reader) >= 0
-            ? API_CHANGED ", by a cut or a floor; read them again, or use `gossip view`"
+        has_missed_change(stream) && reader_check(watch->reader) >= 0 ? API_CHANGED
+            ", by a cut or a floor; read them again, or use `gossip view`"
+        : reader_is_at_missed(watch->reader)
+            ? "a fork has cut off a put before this watch had it; watch again from your cursor"
             : "events were pruned before this watch had them, by peers or by --store-max; read "
               "your values again, "
               "and watch again from your cursor",
@@ -270,6 +288,19 @@ static bool is_ready(const struct api_stream *stream)
            stream->needs_from <= gossip_last_delivery(stream->api->options.gossip);
 }
 
+/* A missed write ends the stream, so that the next request can name it or fail. A watch of all
+ * events shows the copy instead. */
+static int step(struct api_watch *watch, struct gossip_event *ret_event)
+{
+    int found = reader_step(watch->reader, ret_event);
+
+    if (reader_is_at_missed(watch->reader) &&
+        ((watch->all && !watch->only_keyed) || ret_event->delivery <= watch->told ||
+         ret_event->delivery <= watch->beyond))
+        return gossip_reader_accept_loss(watch->reader);
+    return found;
+}
+
 static int next_event(struct api_stream *stream, struct text *ret_line)
 {
     struct api_watch *watch = (struct api_watch *)stream;
@@ -283,8 +314,10 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
 
         if (is_mark_due(watch))
             return add_mark(watch, ret_line);
-        found = reader_step(watch->reader, &event);
+        found = step(watch, &event);
         stream->needs_from = host_reader_unread(watch->reader);
+        if (reader_is_at_missed(watch->reader) && watch->has_passed)
+            return add_passed(watch, ret_line);
         if (found == GOSSIP_ERR_PRUNED)
             return overtake(stream, ret_line);
         if (found == 0 && watch->mark != 0)
@@ -302,6 +335,7 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
             continue;
         found = add_line(watch, &event, *key ? key : NULL, ret_line);
         watch->has_passed = false;
+        watch->beyond = 0;
         watch->left--;
         return found;
     }
