@@ -119,7 +119,8 @@ struct gossip_health {
  * the member has left or is out), INVALID (size), and the error that has stopped the node. */
 int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret_health);
 
-/* Begins an exchange with each member, and returns a mark for the next two calls. */
+/* Begins an exchange with each member, says hello to those that do not answer, and returns a mark
+ * for the next two calls. */
 uint64_t gossip_catch_up(struct gossip *gossip);
 
 /* Whether this node has all that a member had when the mark was made. Call it after each

@@ -258,6 +258,11 @@ const struct command command_wait = {
         "in-step: waits until a new exchange shows that every node that answers has the same\n"
         "events, and there is at least one. While nodes write, that may never be so.\n"
         "\n"
+        "Both first ask the members that this node does not hear, and give them one to three\n"
+        "seconds, within the timeout. They leave out those that still do not answer, and name "
+        "them\n"
+        "on standard error, or in JSON as `without`.\n"
+        "\n"
         "clock TOKEN: waits until the node has all events of a token of `gossip clock --token`,\n"
         "from this node or another one. If TOKEN is -, it is read from standard input.\n"
         "TOKEN may also name events, as n1:3 or '{n1:3 n2:1}'.\n"
@@ -269,7 +274,8 @@ const struct command command_wait = {
     .notes = "After the timeout it exits with 4 and says what is missing. All but `wait up` exit\n"
              "with 3 if no node runs or begins to start within 5 s.\n",
     .json = "{\"up\":true}, {\"caught_up\":2}, {\"in_step\":2}, {\"confirmed_by\":2}, as clock, or "
-            "{\"dot\":\"n1:7\",\"received_by\":2,\"indirect\":0}",
+            "{\"dot\":\"n1:7\",\"received_by\":2,\"indirect\":0}; after caught_up and in_step, "
+            "without lists the members that were left out",
     .options = wait_options,
     .examples = "  gossip node --dir n1 --listen :7001 & gossip wait --dir n1 up\n"
                 "  gossip wait --dir n1 caught-up\n"

@@ -12,6 +12,7 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/goals.h"
+#include "gossip/sync/greet.h"
 
 /* Lets gossip_run() begin the exchange if one is wanted now. */
 static bool is_reached(struct gossip *gossip, struct peer *peer, uint64_t mark)
@@ -24,9 +25,23 @@ static bool is_reached(struct gossip *gossip, struct peer *peer, uint64_t mark)
     return is;
 }
 
-uint64_t gossip_catch_up(struct gossip *gossip)
+uint64_t host_call_unheard(struct gossip *gossip)
 {
     gossip->deadline_ms = 0;
+    return service_now_ms(gossip) + greet_call(gossip->node);
+}
+
+bool host_awaits(struct gossip *gossip, uint64_t until_ms)
+{
+    if (service_now_ms(gossip) >= until_ms)
+        return false;
+    gossip->deadline_ms = least(gossip->deadline_ms, until_ms);
+    return true;
+}
+
+uint64_t gossip_catch_up(struct gossip *gossip)
+{
+    (void)host_call_unheard(gossip);
     return goals_mark(gossip->node);
 }
 

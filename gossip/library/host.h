@@ -76,6 +76,14 @@ bool host_is_restorable(const struct gossip *gossip);
 uint64_t host_period_ms(const struct gossip *gossip);
 uint64_t host_running_ms(const struct gossip *gossip);
 
+/* Says hello to the members that do not answer. Returns the time by which those that can be reached
+ * will have answered. */
+uint64_t host_call_unheard(struct gossip *gossip);
+
+/* Whether that time is still to come. If so, the node's next turn is no later. Ask after each
+ * gossip_run(). */
+bool host_awaits(struct gossip *gossip, uint64_t until_ms);
+
 /* Whether this node has written faster than peers with its budgets take events; and whether its
  * epochs are the reason. */
 bool host_outruns_budget(struct gossip *gossip);

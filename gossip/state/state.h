@@ -120,6 +120,9 @@ struct greeter {
     uint64_t addresses_interval_ms;
     struct bucket wakes; /* Limits the hellos that own events cause. */
     uint64_t wake_ms;    /* The next event that may cause some comes after this. */
+    unsigned calls;      /* Rounds of hellos that greet_call() has yet to send, */
+    uint64_t call_ms;    /* when the next one may go, */
+    size_t next_called;  /* and the target with which it begins. */
 };
 
 /* When the node talks to its peers unasked: pace.c. */

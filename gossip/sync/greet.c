@@ -11,6 +11,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
+#include "gossip/members/former.h"
 #include "gossip/members/members.h"
 #include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
@@ -31,6 +32,11 @@ enum {
      * so many periods. */
     WOKEN_MAX = 3,
     WAKE_PERIODS = 2,
+    /* A call has several rounds, because a hello may be lost. */
+    CALLS = 3,
+    CALL_PAUSE_MS = 250,
+    CALLED_MAX = 128, /* In one round; three rounds reach the largest tested cluster. */
+    CALL_PATIENCE_MAX_MS = 2000,
 };
 
 static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
@@ -698,6 +704,44 @@ void greet_wake(struct gossip_node *node)
     peers->next_woken += woken;
 }
 
+uint64_t greet_call(struct gossip_node *node)
+{
+    uint64_t patience_ms = 0;
+
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE || former_is_member(node, peer))
+            continue;
+        patience_ms = most(patience_ms, peer_patience(peer));
+        node->greeter.calls = CALLS;
+    }
+    return (uint64_t)CALLS * CALL_PAUSE_MS + least(patience_ms, CALL_PATIENCE_MAX_MS);
+}
+
+/* These hellos leave the pace of the usual ones alone. They go to no address that is only hearsay.
+ */
+static int call_targets(struct gossip_node *node)
+{
+    struct peers *peers = &node->peers;
+    size_t called = 0;
+    int error = GOSSIP_OK;
+
+    node->greeter.calls--;
+    node->greeter.call_ms = node->now_ms + CALL_PAUSE_MS;
+    for (size_t i = 0; i < peers->target_count && called < CALLED_MAX && error >= 0; i++) {
+        struct target *target = &peers->targets[node->greeter.next_called++ % peers->target_count];
+
+        if (!(target->configured || target->kept) || target->is_self ||
+            target_rests(peers, target) ||
+            (target->peer != NO_PEER && former_is_member(node, peers->items[target->peer])))
+            continue;
+        called++;
+        error = send_hello(node, target, door_choose(node, CALLS - 1 - node->greeter.calls));
+    }
+    return error;
+}
+
 void greet_start(struct gossip_node *node)
 {
     random_bytes(&node->random, node->greeter.token_key, sizeof(node->greeter.token_key));
@@ -718,6 +762,12 @@ int greet_time(struct gossip_node *node)
         if (error < 0)
             return error;
     }
+    if (node->greeter.calls > 0 && node->greeter.call_ms <= node->now_ms) {
+        int error = call_targets(node);
+
+        if (error < 0)
+            return error;
+    }
     if (node->greeter.addresses_ms <= node->now_ms) {
         node->greeter.addresses_ms =
             node->now_ms + pace_jitter(node, node->greeter.addresses_interval_ms);
@@ -730,7 +780,9 @@ int greet_time(struct gossip_node *node)
 
 uint64_t greet_deadline(const struct gossip_node *node)
 {
-    return least(node->greeter.addresses_ms, node->peers.target_due_ms);
+    uint64_t due_ms = least(node->greeter.addresses_ms, node->peers.target_due_ms);
+
+    return node->greeter.calls > 0 ? least(due_ms, node->greeter.call_ms) : due_ms;
 }
 
 void greet_check(const struct gossip_node *node, const struct sample *sample)

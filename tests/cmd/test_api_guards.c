@@ -594,10 +594,19 @@ static void node_that_has_met_nobody_is_not_the_last(struct story *story)
 }
 GUARD(node_that_has_met_nobody_is_not_the_last, WORLD_MEMORY)
 
+static bool is_met_at_timeout(const struct api_response *response)
+{
+    struct api_response late;
+
+    assert_true(api_wait_look(api, response->wait, true, &late));
+    return status_of(late) == 200;
+}
+
 static void waiting_ends_only_with_fresh_word(struct story *story)
 {
     static const char *const lines[] = {"GET /v1/wait?for=caught-up", "GET /v1/wait?for=in-step",
-                                        "GET /v1/wait?clock=n2:2"};
+                                        "GET /v1/wait?clock=n2:2", "GET /v1/wait?for=caught-up",
+                                        "GET /v1/wait?for=in-step"};
     struct api_response waits[COUNT_OF(lines)];
 
     open_api(story, 3, 1);
@@ -614,20 +623,26 @@ static void waiting_ends_only_with_fresh_word(struct story *story)
     assert_false(is_met(&waits[2]));
     put(world_gossip(world, 1), "b", 0);
     settle(world);
-    for (size_t i = 0; i < COUNT_OF(lines); i++)
-        assert_true(is_met(&waits[i]));
+    assert_true(is_met(&waits[2]));
+    for (size_t i = 3; i < COUNT_OF(lines); i++) {
+        assert_false(is_met(&waits[i])); /* n3 has a moment to answer. */
+        assert_true(is_met_at_timeout(&waits[i]));
+    }
 
     gossip->node->floor.stage = FLOOR_FILLING;
-    assert_false(is_met(&waits[0]));
+    assert_false(is_met_at_timeout(&waits[0]));
     assert_int_equal(ask("GET /readyz"), 503);
     gossip->node->floor.stage = FLOOR_RESTING;
     put(gossip, "c", 0);
-    assert_false(is_met(&waits[1]));
+    assert_false(is_met_at_timeout(&waits[1]));
+    /* A write during that moment does not take the success back. */
+    world_run(world, 3 * STORY_SECOND_MS);
+    assert_true(is_met(&waits[3]) && is_met(&waits[4]));
     /* After a start, a silent member has three periods to answer. */
     gossip->node->lasting.start.ms = gossip->node->now_ms - 2999;
-    assert_false(is_met(&waits[0]));
+    assert_false(is_met_at_timeout(&waits[0]));
     gossip->node->lasting.start.ms--;
-    assert_true(is_met(&waits[0]));
+    assert_true(is_met_at_timeout(&waits[0]));
     for (size_t i = 0; i < COUNT_OF(lines); i++)
         api_response_clear(&waits[i]);
     close_api(story);

@@ -69,7 +69,7 @@ class TablesTest(CommandFixture):
     def member(self, name):
         directory = self.init(name, cluster=self.n1 + "/cluster.key")
         node = self.start(directory, "--join", self.node.address)
-        self.check(gossip("wait", "--dir", directory, "in-step"), OK)
+        self.check(gossip("wait", "--dir", directory, "in-step", "--json"), OK)
         return node
 
     def resolved(self, part):

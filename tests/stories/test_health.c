@@ -166,6 +166,28 @@ static void closed_way_is_no_alarm(struct story *story)
     story_end(story);
 }
 
+/* After a long partition the usual hellos are rare. */
+static void call_finds_a_healed_member(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+    struct gossip_peer peer;
+    uint64_t until_ms;
+
+    story_meet(world);
+    story_unlink(world, 0, 1);
+    world_run(world, 10 * STORY_MINUTE_MS);
+    story_link(world, 0, 1);
+    world_pause(world, 0);
+    until_ms = host_call_unheard(world_gossip(world, 0));
+    world_resume(world, 0); /* Gives the node a turn. */
+    for (unsigned i = 0; host_awaits(world_gossip(world, 0), until_ms); i++, world_run(world, 100))
+        assert_true(i < 30);
+    assert_int_equal(gossip_peer(world_gossip(world, 0), 0, &peer), GOSSIP_OK);
+    assert_int_equal(peer.state, GOSSIP_PEER_ALIVE);
+    story_end(story);
+}
+
+LONG_STORY(call_finds_a_healed_member, 4)
 LONG_STORY(busy_is_sound, 2)
 LONG_STORY(stuck_says_so, 4)
 LONG_STORY(budget_is_told, 2)
@@ -177,7 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY_TEST(busy_is_sound),          STORY_TEST(stuck_says_so),
         STORY_TEST(budget_is_told),         STORY_TEST(catches_up_with_the_busy),
-        STORY_TEST(closed_way_is_no_alarm),
+        STORY_TEST(closed_way_is_no_alarm), STORY_TEST(call_finds_a_healed_member),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,7 +136,8 @@ const struct route routes[] = {
                          COUNT("by", "by how many other members (1)"),
                          FLAG("direct", "count no member that only a neighbour reports on"),
                          TIMEOUT("how long to wait (60000)")),
-     .answer = "{caught_up:integer}|{in_step:integer}|{confirmed_by:integer}|NodeClock|"
+     .answer = "{caught_up:integer,without?:[string]}|{in_step:integer,without?:[string]}|"
+"{confirmed_by:integer}|NodeClock|"
                "{dot:string,received_by:integer,indirect:integer}",
      .handle = api_handle_wait},
     {ROUTE("GET", "/v1/clock", "clock", "The node's clock."),

@@ -6,7 +6,10 @@
 
 #include "cmd/answers/health.h"
 #include "cmd/answers/json.h"
+#include "cmd/answers/members.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/server/api/state.h"
+#include "gossip/base/splitmix.h"
 #include "gossip/library/host.h"
 
 enum {
@@ -25,6 +28,13 @@ struct api_named {
     struct text explanation;
 };
 
+/* A wait that has succeeded with the members that answer gives the others a moment to answer too.
+ */
+struct api_call {
+    uint64_t members; /* Of struct steps, at that success; 0: there was none. */
+    uint64_t until_ms;
+};
+
 void api_wait_close(struct api_wait *wait)
 {
     if (!wait)
@@ -37,6 +47,7 @@ void api_wait_close(struct api_wait *wait)
         text_clear(&wait->named->explanation);
         free(wait->named);
     }
+    free(wait->call);
     token_clear(&wait->token);
     text_clear(&wait->body);
     text_clear(&wait->notice);
@@ -58,6 +69,7 @@ static bool is_done(const struct subject *subject, const struct api_wait *wait, 
 struct steps {
     size_t alive;
     size_t done;
+    uint64_t members; /* A fingerprint of those that are alive. */
 };
 
 static struct steps count_steps(const struct subject *subject, const struct api_wait *wait)
@@ -69,6 +81,7 @@ static struct steps count_steps(const struct subject *subject, const struct api_
         if (peer.state != GOSSIP_PEER_ALIVE || subject_reach(subject, i, &peer) != REACH_ALIVE)
             continue;
         steps.alive++;
+        steps.members += splitmix_next(&(struct splitmix){i});
         steps.done += is_done(subject, wait, i, &peer);
     }
     return steps;
@@ -113,17 +126,38 @@ static bool is_in_step(const struct subject *subject, const struct api_wait *wai
     return steps.alive > 0 && steps.done == steps.alive;
 }
 
+static bool is_left_out(const struct subject *subject, size_t index)
+{
+    return !host_is_former(subject->gossip, index) && members_is_unheard(subject, index);
+}
+
 static void answer_step(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
     size_t alive = count_steps(subject, wait).alive;
+    struct text *body = &response->body;
+    size_t index = 0;
+    const char *name = members_next(subject, is_left_out, NULL, &index);
 
-    if (wait->plain)
-        text_print(&response->body, "%s with %zu node%s\n",
+    if (wait->plain) {
+        text_print(body, "%s with %zu node%s\n",
                    wait->condition == &caught_up ? "caught up" : "in step", alive,
                    alive == 1 ? "" : "s");
-    else
-        json_count(wait->condition == &caught_up ? "caught_up" : "in_step", alive, &response->body);
+        if (name) {
+            text_add(&response->notice, "this leaves out members that do not answer this node: ");
+            members_add_names(subject, is_left_out, NULL, &response->notice);
+        }
+    } else {
+        json_open(body, NULL);
+        json_put_number(body, wait->condition == &caught_up ? "caught_up" : "in_step", alive);
+        if (name) {
+            json_open_list(body, "without");
+            for (; name; name = members_next(subject, is_left_out, NULL, &index))
+                json_put_string(body, NULL, name);
+            json_close_list(body);
+        }
+        json_close(body);
+    }
     api_answer(response, wait->plain);
 }
 
@@ -248,12 +282,29 @@ static void answer_late(const struct subject *subject, const struct api_wait *wa
              : "`gossip peers` shows which nodes answer; wait again, or with a longer --timeout");
 }
 
+/* A success stands while the same members answer, even if nodes have written since. So a member
+ * that is off cannot turn it into a time-out. */
+static bool is_over(const struct subject *subject, const struct api_wait *wait, bool is_late)
+{
+    struct api_call *call = wait->call;
+    uint64_t members = call ? count_steps(subject, wait).members : 0;
+
+    if (members == 0 || members != call->members) {
+        if (!wait->condition->is_met(subject, wait))
+            return false;
+        if (members == 0 || !members_next(subject, is_left_out, NULL, &(size_t){0}))
+            return true;
+        *call = (struct api_call){members, host_call_unheard(subject->gossip)};
+    }
+    return is_late || !host_awaits(subject->gossip, call->until_ms);
+}
+
 bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
                    struct api_response *ret_response)
 {
     struct api_response response = {0};
     struct subject subject = api_subject(api);
-    bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&subject, wait);
+    bool done = api->failed == GOSSIP_OK && is_over(&subject, wait, is_late);
     int error = api->failed;
 
     if (!done && !is_late && error == GOSSIP_OK)
@@ -279,6 +330,24 @@ void api_wait_give_up(struct api_response *ret_response)
                      "start it again and wait then");
 }
 
+/* Returns false if it has answered with an error. */
+static bool ask_members(const struct subject *subject, const struct api_request *request,
+                        struct api_wait *wait, struct api_response *response)
+{
+    /* A request that only looks cannot wait for an exchange. */
+    if (api_number(request, "timeout_ms", DEFAULT_MS) == 0) {
+        wait->mark = wait->condition == &caught_up;
+        return true;
+    }
+    wait->call = calloc(1, sizeof(*wait->call));
+    if (!wait->call) {
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return false;
+    }
+    wait->mark = gossip_catch_up(subject->gossip);
+    return true;
+}
+
 /* Reads what to wait for. Returns false if it has answered with an error. */
 static bool read_condition(const struct subject *subject, const struct api_request *request,
                            struct api_wait *wait, struct api_response *response)
@@ -298,14 +367,8 @@ static bool read_condition(const struct subject *subject, const struct api_reque
             return true;
         }
         wait->condition = strcmp(step, "caught-up") == 0 ? &caught_up : &step_reached;
-        if (wait->condition == &caught_up || strcmp(step, "in-step") == 0) {
-            /* A request that only looks cannot wait for an exchange. */
-            if (api_number(request, "timeout_ms", DEFAULT_MS) > 0)
-                wait->mark = gossip_catch_up(subject->gossip);
-            else
-                wait->mark = wait->condition == &caught_up;
-            return true;
-        }
+        if (wait->condition == &caught_up || strcmp(step, "in-step") == 0)
+            return ask_members(subject, request, wait, response);
     }
     if (!step && !api_read_token(request, "clock", &clock, response)) {
         text_clear(&clock);
@@ -359,7 +422,7 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
 void api_wait_begin(struct api_wait *wait, const struct subject *subject, uint32_t timeout_ms,
                     struct api_response *response)
 {
-    if (wait->condition->is_met(subject, wait)) {
+    if (is_over(subject, wait, wait->api->ends)) {
         wait->condition->answer(subject, wait, response);
         api_wait_close(wait);
     } else if (wait->api->ends) {

@@ -33,7 +33,8 @@ struct api_wait {
     uint64_t by;             /* and how many of them. */
     bool is_direct;          /* A neighbour's report does not count. */
     uint64_t mark;           /* Of gossip_catch_up(); 0: any exchange counts. */
-    struct text body;        /* Of a request that has made its change, and then waits. */
+    struct api_call *call; /* For the members that do not answer; NULL: they are not waited for. */
+    struct text body;      /* Of a request that has made its change, and then waits. */
     struct text notice;
     bool plain;
     enum folding folding;
