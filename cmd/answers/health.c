@@ -15,7 +15,7 @@ const struct state_word state_words[SHOWN_STATES] = {
     [SHOWN_UNHEARD] = {"unheard", COLOUR_UNSURE}, [SHOWN_UNKNOWN] = {"unknown", COLOUR_NONE},
     [SHOWN_SELF] = {"self", COLOUR_NONE},         [SHOWN_LEFT] = {"left", COLOUR_NONE},
     [SHOWN_REMOVED] = {"removed", COLOUR_BAD},    [SHOWN_EVICTED] = {"evicted", COLOUR_BAD},
-    [SHOWN_ORPHANED] = {"orphaned", COLOUR_BAD},
+    [SHOWN_ORPHANED] = {"orphaned", COLOUR_BAD},  [SHOWN_REPLACED] = {"replaced", COLOUR_NONE},
 };
 
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health)
@@ -44,6 +44,8 @@ enum shown_state health_state(const struct subject *subject, size_t index)
     if (member.state == GOSSIP_MEMBER_EVICTED) {
         if (gossip_standing(subject->gossip, member.key) == GOSSIP_STANDING_ORPHANED)
             return SHOWN_ORPHANED;
+        if (subject_is_replaced(subject, member.key))
+            return SHOWN_REPLACED;
         return subject_is_removed(subject, &member) ? SHOWN_REMOVED : SHOWN_EVICTED;
     }
     if (!subject->transport || !health_of(subject, index, &health))

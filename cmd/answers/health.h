@@ -27,6 +27,7 @@ enum shown_state {
     SHOWN_REMOVED,
     SHOWN_EVICTED,
     SHOWN_ORPHANED,
+    SHOWN_REPLACED,
     SHOWN_STATES,
 };
 

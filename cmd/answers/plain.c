@@ -31,6 +31,14 @@ void plain_former(size_t count, const char *noun, struct text *ret_text)
     text_print(ret_text, " former %s%s", noun, count == 1 ? "" : "s");
 }
 
+void plain_folded(size_t count, const char *noun, struct text *ret_text)
+{
+    if (count == 0)
+        return;
+    plain_former(count, noun, ret_text);
+    text_add(ret_text, "; --former lists them\n");
+}
+
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text)
 {
@@ -234,6 +242,10 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
     if (error < 0)
         return error;
     is_sound = shown.reach == REACH_LEFT || strcmp(shown.standing, "member") == 0;
+    if (subject_is_replaced(subject, peer->key)) {
+        shown.standing = state.word;
+        is_sound = true;
+    }
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
     hex_write(peer->key, KEY_DIGITS, key);
@@ -318,6 +330,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     struct gossip_member member;
     struct gossip_peer peer;
     size_t former = subject_count_folded(subject, FORMER_SHOWN);
+    size_t replaced = 0;
     int error = GOSSIP_OK;
 
     if (count == 0) {
@@ -335,10 +348,16 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
             widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
     }
     add_row(headings, widths, subject->colour, ret_text);
-    for (size_t i = 0; i < count && error >= 0; i++)
-        if (gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK &&
-            (former == 0 || !host_is_former(subject->gossip, i)))
+    for (size_t i = 0; i < count && error >= 0; i++) {
+        if (gossip_peer(subject->gossip, i, &peer) < 0 ||
+            (former > 0 && host_is_former(subject->gossip, i)))
+            continue;
+        if (subject->folding != FOLD_NONE && subject_is_replaced(subject, peer.key))
+            replaced++;
+        else
             error = add_peer(subject, i, widths, ret_text);
+    }
+    plain_folded(replaced, "key", ret_text);
     if (former > 0)
         text_print(ret_text,
                    "and %zu that are out or have left, or are expired; --former lists them\n",
@@ -474,7 +493,11 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
         }
         colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ", author.name,
-                   author.cut, author.is_forked ? "a fork" : "an eviction");
+                   author.cut,
+                   author.is_forked ? "a fork"
+                   : author.contested == 0 && subject_is_replaced(subject, author.key)
+                       ? "a change of its key"
+                       : "an eviction");
         add_count(ret_text, subject->colour, COLOUR_BAD, author.contested);
         text_add(ret_text, " of its events here are contested");
         if (author.floor >= author.cut && author.contested > 0)

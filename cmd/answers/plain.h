@@ -25,6 +25,9 @@ void plain_event(const struct names *names, const struct gossip_event *event, co
 /* Adds "and 9,980 former authors", for the noun "author". */
 void plain_former(size_t count, const char *noun, struct text *ret_text);
 
+/* The line under a table that has left out so many of them; nothing if count is 0. */
+void plain_folded(size_t count, const char *noun, struct text *ret_text);
+
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);
 void plain_relation(const struct subject *subject, const struct shown_relation *relation,

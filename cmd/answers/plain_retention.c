@@ -10,6 +10,7 @@
 #include "cmd/args/rights.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
+#include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
 enum { KEY_BYTES = 8, HOLDERS_MAX = 5, STATE_WIDTH = 11, RIGHTS_WIDTH = 14, EXPIRY_WIDTH = 11 };
@@ -22,6 +23,7 @@ static void add_events(struct text *text, uint64_t count)
 void plain_members(const struct subject *subject, struct text *ret_text)
 {
     size_t folded = subject_count_folded(subject, FORMER_SHOWN_MAX);
+    size_t replaced = 0;
     size_t width = strlen("NAME");
     size_t writes_width = strlen("WRITES");
     struct gossip_member member;
@@ -48,6 +50,10 @@ void plain_members(const struct subject *subject, struct text *ret_text)
 
         if (folded > 0 && host_is_former(subject->gossip, i))
             continue;
+        if (subject->folding != FOLD_NONE && subject_is_replaced(subject, member.key)) {
+            replaced++;
+            continue;
+        }
         state = state_words[health_state(subject, i)];
         issuer = member.issuer ? members_name(subject, member.issuer) : "(cluster)";
         text_print(ret_text, "%-*s  ", (int)width, member.name);
@@ -67,10 +73,8 @@ void plain_members(const struct subject *subject, struct text *ret_text)
             text_add(ret_text, " (no events are kept for it)");
         text_add(ret_text, "\n");
     }
-    if (folded > 0) {
-        plain_former(folded, "member", ret_text);
-        text_add(ret_text, "; --former lists them\n");
-    }
+    plain_folded(folded, "member", ret_text);
+    plain_folded(replaced, "key", ret_text);
 }
 
 static void add_hold(const struct gossip_member *member, struct text *text)
@@ -236,9 +240,12 @@ static void add_disk(const struct subject *subject, struct text *text)
     if (!subject_room(subject, &room))
         return;
     colour_add_label(text, subject->colour, "disk");
-    text_print(text, "%s in files: %s used, %s free, %s in reserve\n",
-               units_write_size(room.files).text, units_write_size(room.used).text,
-               units_write_size(room.free).text, units_write_size(room.reserve).text);
+    text_print(
+        text, "%s in files: %s used, %s free, %s in reserve, %s in the log and other files\n",
+        units_write_size(room.files).text, units_write_size(room.used).text,
+        units_write_size(room.free).text, units_write_size(room.reserve).text,
+        units_write_size(room.files - least(room.files, room.used + room.free + room.reserve))
+            .text);
     if (room.limit == 0)
         return;
     colour_add_label(text, subject->colour, "limit");

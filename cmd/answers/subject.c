@@ -114,6 +114,12 @@ size_t subject_count_folded(const struct subject *subject, size_t room)
     return count > room || subject->folding == FOLD_ALL ? count : 0;
 }
 
+bool subject_is_replaced(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    return gossip_standing(subject->gossip, key) == GOSSIP_STANDING_EVICTED &&
+           !evict_is_only_removed(subject->gossip, key) && host_has_successor(subject->gossip, key);
+}
+
 bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)
 {
     return subject_is_out(subject, peer->key) || has_left(subject, index);

@@ -207,6 +207,22 @@ bool host_is_former(const struct gossip *gossip, size_t index)
            former_is_member(gossip->node, gossip->node->peers.items[index]);
 }
 
+bool host_has_successor(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct gossip_node *node = gossip->node;
+    const struct peers *peers = &node->peers;
+    uint32_t number = peers_find_key(peers, key);
+    const char *name;
+
+    if (number == NO_PEER || peers->items[number]->end == NULL)
+        return false;
+    name = peers->items[number]->certificate.name;
+    for (size_t i = 0; i < peers->current_count; i++)
+        if (strcmp(peers->items[peers->current[i]]->certificate.name, name) == 0)
+            return true;
+    return node->standing.end == NULL && strcmp(node->identity->certificate.name, name) == 0;
+}
+
 bool *host_former_authors(const struct gossip *gossip)
 {
     return former_find(gossip->node);

@@ -171,6 +171,9 @@ bool host_is_removed(const struct gossip *gossip);
 bool host_is_former(const struct gossip *gossip, size_t index);
 bool *host_former_authors(const struct gossip *gossip);
 
+/* Whether a peer's key is out, and a member that takes part has its name, as after `renew node`. */
+bool host_has_successor(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 /* The next author of key from number on that may be its latest epoch; UINT32_MAX: none. */
 uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                               uint32_t number);

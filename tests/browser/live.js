@@ -84,6 +84,39 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
   assert.equal(await phone.evaluate(() => document.documentElement.scrollWidth), PHONE.viewport.width);
 });
 
+test('four machines, two new keys, and one that lags', async ({open}) => {
+  const office = await start('office'), shops = [];
+  for (const name of ['east', 'north', 'west']) shops.push(await start(name, {join: office}));
+  const write = name => command('put', name, '--received-by', '3', '--timeout', '60s', `till/${name}`, 'open');
+  const renew = async ({name, child}) => {
+    child.kill();
+    await once(child, 'exit');
+    command('renew', name, 'node', '--cluster', 'office/cluster.key');
+    await start(name, {join: office});
+    command('publish', name, `${name} has a new key`);
+  };
+  for (const {name} of [office, ...shops]) write(name);
+  await kill(shops[2]);
+  await renew(shops[0]);
+  const page = await open(office.url);
+  await shows(page, '#events', 'east has a new key');
+  await renew(shops[1]);
+  await shows(page, '#events', 'north has a new key');
+  await shows(page, '#summary', '1 of 3 peers');
+  await shows(page, '#warnings', 'west is unheard');
+  await shows(page, '#rates', 'healthwarning');
+  assert.match(String(command('top', 'office')), /health +warning/);
+  assert.equal(await page.locator('#members tr').count(), 4);
+  assert.equal(await page.isVisible('#former'), false);
+  const lanes = await page.evaluate(() => livePage.diagram.view.rows.map(({name, index, written}) =>
+    [name, new Set(written.map(event => event.author)).size, livePage.diagram.lacking[index].mean[0]]));
+  assert.deepEqual(lanes.sort(), [['east', 2, NaN], ['north', 2, NaN], ['office', 1, NaN], ['west', 1, NaN]]);
+
+  command('remove', 'office', 'west');
+  await shows(page, '#former', '1 former member');
+  assert.equal(await page.locator('#members tr').count(), 3);
+});
+
 test('text stays text', async ({open}) => {
   const node = await start('__proto__'), markup = '</script><img src=x onerror=alert(1)>&amp;"';
   command('publish', node.name, `${markup}\u202e\x1b`);

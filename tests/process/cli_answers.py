@@ -4,6 +4,7 @@
 usage: cli_answers.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
+import re
 import sys
 import unittest
 
@@ -23,6 +24,13 @@ class AnswersTest(MembersFixture):
         # The time is over before c has had all of its time to answer.
         wait_until(lambda: self.call("a", "wait", "caught-up", "--json", "--timeout", "300ms").out ==
                    b'{"caught_up":1,"without":["c"]}\n', "a success")
+
+    def test_the_figures_of_the_disk_add_up(self):
+        self.do("a", "publish", "x" * 60000)
+        line = re.search(r"(?m)^disk .*", self.do("a", "status"))[0]
+        whole, *parts = (float(number) * {"k": 1e3, "M": 1e6, "": 1}[unit]
+                         for number, unit in re.findall(r"([\d.]+) ([kM]?)B", line))
+        self.assertAlmostEqual(whole, sum(parts), delta=1e5 if whole >= 1e6 else 3e3, msg=line)
 
 
 if __name__ == "__main__":

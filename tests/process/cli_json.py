@@ -51,7 +51,7 @@ RUNNING = [
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
                     "strangers restorable datagrams counters budgets disk floor pruning renewals "
                     "renewals_held transport joins"]),
-    ("top", "", ["node version started_ms time_ms summary problems kept files limit rates members authors next sample events"]),
+    ("top", "", ["node version started_ms time_ms summary problems warnings kept files limit rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),
     ("backup", "COPY", ["backup done"]),

@@ -153,6 +153,8 @@ class Answers(Fixture):
         for verb, between in ("top", ""), ("members", r"\w+ +"), ("peers", r"\w+ +\S+ +"), ("status", None):
             if between is not None or word != "removed":
                 pattern = rf"\npeers .* 1 {word}," if between is None else rf"\nn2 +{between}{word} "
+                if (verb, word) == ("top", "removed"):
+                    pattern = r"\nn1 +self .*\nand 1 former member;"
                 wait_until(lambda: re.search(pattern, gossip(verb, "--dir", self.n1).out.decode()), verb + pattern)
 
     def test_all_verbs_have_one_word_for_a_member(self):

@@ -214,6 +214,11 @@ class RenewTest(MembersFixture):
         self.assertIn(" before ", self.do("a", "relation", "b:1", last))
         self.assertEqual(sorted(one["state"] for one in self.lines("a", "members")
                                 if one["name"] == "b"), ["active", "evicted", "evicted"])
+        for verb in "top", "members", "peers", "status":
+            self.assertNotRegex(self.do("a", verb) + self.do("b", verb), "evicted|eviction|out of the cluster")
+            rows = [row for row in self.do("a", verb).splitlines() if row.startswith(("b ", "b#"))]
+            self.assertEqual(len(rows), verb != "status", rows)
+        self.assertEqual(self.do("a", "members", "--former").count(" replaced "), 2)
 
     def test_copy_of_the_old_key(self):
         self.add("b")

@@ -21,17 +21,27 @@ function drawCurveFrame(pen, view, title, colour, highest) {
   return view.left + pen.widthOf(title);
 }
 
+// Splits a curve where its height is NaN.
+function knownParts(points) {
+  const parts = [[]];
+  for (const point of points) {
+    if (!Number.isNaN(point[1])) parts.at(-1).push(point);
+    else if (parts.at(-1).length > 0) parts.push([]);
+  }
+  return parts.filter(part => part.length > 0);
+}
+
 // lacking: lackingByPixel() of each node. The curve of the node `stressed` stands out.
 function drawLackingCurves(pen, view, lacking, stressed) {
-  const peaks = view.picture.nodes.map(node => {
-    const {mean} = lacking[node.index], value = Math.max(...mean);
+  const peaks = view.picture.nodes.filter(node => !node.isHidden).map(node => {
+    const {mean} = lacking[node.index], value = Math.max(...mean.map(value => value || 0));
     return {node, mean, value, pixel: mean.indexOf(value)};
   });
   const most = Math.max(1, Math.ceil(greatest(peaks, peak => peak.value) - 0.001));
   const y = value => view.curveBottom - Math.round(4 * view.curveHeight * value / most) / 4;
   for (const {node, mean} of peaks) {
     const style = node === stressed ? {width: 2.5} : {alpha: stressed ? 0.2 : peaks.length > 12 ? 0.35 : 0.8};
-    pen.curve(Array.from(mean, (value, pixel) => [view.left + pixel, y(value)]), 'lack', style);
+    for (const part of knownParts(Array.from(mean, (value, pixel) => [view.left + pixel, y(value)]))) pen.curve(part, 'lack', style);
   }
   drawHeals(pen, view, drawCurveFrame(pen, view, 'events that each node lacks', 'lack', roughly(most)));
   if (most > 3) drawPeakNames(pen, view, peaks.filter(peak => peak.value >= most / 5), y);
@@ -97,7 +107,7 @@ function ratesOf(samples, unit) {
   for (const sample of samples) {
     const ms = sample.time - last.time;
     if (ms === 0 || (ms < 500 && sample !== samples.at(-1))) continue;
-    rates.push({from: last.time, to: sample.time, rate: Math.max(0, sample[unit] - last[unit]) * 1000 / ms});
+    rates.push({from: last.time, to: sample.time, rate: sample.isAfterGap ? NaN : Math.max(0, sample[unit] - last[unit]) * 1000 / ms});
     last = sample;
   }
   return rates;
@@ -105,11 +115,12 @@ function ratesOf(samples, unit) {
 
 function drawTraffic(pen, view, unit) {
   const rates = ratesOf(view.picture.traffic, unit).filter(({from, to}) => to >= view.firstTime && from <= view.lastTime);
-  const most = Math.max(1, greatest(rates, ({rate}) => rate));
+  const most = Math.max(1, greatest(rates, ({rate}) => rate || 0));
   const steps = rates.flatMap(({from, to, rate}) => [from, to].map(time =>
     [clamp(view.x(time), view.left, view.right), view.curveBottom - view.curveHeight * rate / most]));
   drawCurveFrame(pen, view, `${unit} sent a second`, 'traffic', roughly(most));
-  if (steps.length === 0) return;
-  pen.area([[steps[0][0], view.curveBottom], ...steps, [steps.at(-1)[0], view.curveBottom]], 'traffic', 0.15);
-  pen.curve(steps, 'traffic');
+  for (const part of knownParts(steps)) {
+    pen.area([[part[0][0], view.curveBottom], ...part, [part.at(-1)[0], view.curveBottom]], 'traffic', 0.15);
+    pen.curve(part, 'traffic');
+  }
 }

@@ -127,7 +127,7 @@ class Diagram {
     plot.style.maxHeight = `${view.heightWith(HEIGHTS.laneMax, HEIGHTS.curveMax)}px`;
     pens.lanes.font(12.5, 600);
     view.layOut(plot.clientWidth, plot.clientHeight, greatest(view.rows, node => pens.lanes.widthOf(node.name)));
-    this.lacking = this.picture.nodes.map(node => lackingByPixel(view, node));
+    this.lacking = this.picture.nodes.map(node => node.isHidden ? null : lackingByPixel(view, node));
     this.#drawLanes();
     this.#redraw(pens.arrows, pen => {
       const exchanges = this.showsExchanges ? drawExchanges(pen, view) : 0;

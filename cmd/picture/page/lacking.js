@@ -61,14 +61,14 @@ class Lacking {
   }
 }
 
-// What a node lacks within each pixel of the view: on average, and at the least.
+// What a node lacks within each pixel of the view: on average (NaN: not known), and at the least.
 function lackingByPixel(view, node) {
   const size = Math.ceil(view.right - view.left) + 1;
   const mean = new Float32Array(size), least = new Float32Array(size).fill(Infinity);
-  let from = 0, lacked = 0;
+  let from = 0, lacked = 0, isKnown = true;
   const holdUntil = to => {
     for (let pixel = Math.floor(from); pixel < to; pixel++) {
-      mean[pixel] += lacked * (Math.min(to, pixel + 1) - Math.max(from, pixel));
+      mean[pixel] += (isKnown ? lacked : NaN) * (Math.min(to, pixel + 1) - Math.max(from, pixel));
       least[pixel] = Math.min(least[pixel], lacked);
     }
     from = to;
@@ -78,6 +78,7 @@ function lackingByPixel(view, node) {
     if (x > size) break;
     if (x > from) holdUntil(x);
     lacked = step.count;
+    isKnown = step.isKnown !== false;
   }
   holdUntil(size);
   return {mean, least};

@@ -79,7 +79,8 @@ class Picture {
       restores: [],     // {time, clock}: it keeps only these events
       floors: [],       // {time, clock}: it goes on without these events
       outAt: Infinity,  // It is no member from then on.
-      lacking: [],      // {time, count}
+      lacking: [],      // {time, count, isKnown}
+      isHidden: false,  // It has no line.
       isLackingGiven: false,
       isSorted: true,
     });
@@ -117,11 +118,25 @@ class Picture {
     return delivery;
   }
 
-  // For a node whose deliveries are not all in the picture.
-  setLacking(node, time, count) {
+  // For a node whose deliveries are not all in the picture. Unless isKnown, count is only a lower bound.
+  setLacking(node, time, count, isKnown = true) {
     if (!node.isLackingGiven) node.lacking = [];
     node.isLackingGiven = true;
-    node.lacking.push({time, count});
+    node.lacking.push({time, count, isKnown});
+  }
+
+  // Moves the events of a node to the line of another: the two have turned out to be one machine.
+  handOver(from, to) {
+    for (const item of [...this.authors, ...from.written]) if (item.node === from) item.node = to;
+    for (const {arrivals} of this.events) {
+      if (!arrivals[from.index]) continue;
+      arrivals[to.index] = Object.assign(arrivals[from.index], {node: to});
+      delete arrivals[from.index];
+    }
+    for (const list of ['written', 'deliveries']) to[list].push(...from[list].splice(0));
+    to.lacking = [...from.lacking.filter(step => step.time < (to.lacking[1]?.time ?? Infinity)), ...to.lacking.slice(1)];
+    from.lacking = [];
+    to.isSorted = false;
   }
 
   find(author, seq) {

@@ -23,7 +23,7 @@ class View {
     this.scale = this.isStretched ? stretchedScale(this.moments)
       : this.folds.length > 0 ? foldedScale(this.picture, this.folds) : evenScale(this.picture);
     if (times) this.showTimes(...times);
-    this.rows = rowsOf(this.picture);
+    this.rows = rowsOf(this.picture).filter(node => !node.isHidden);
     this.rowOf = [];
     this.rows.forEach((node, row) => { this.rowOf[node.index] = row; });
   }

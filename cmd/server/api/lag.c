@@ -302,15 +302,19 @@ static int judge(const struct lags *lags, struct survey *survey, size_t index, s
 {
     struct gossip_member member = {.size = sizeof(member)};
     int error = gossip_member_get(survey->subject->gossip, index, &member);
+    enum shown_state state = health_state(survey->subject, index);
 
     if (error < 0)
         return error;
     *lag = (struct lag){.is_self = member.is_self, .behind_ms = UINT64_MAX, .heard_ms = UINT64_MAX};
     memcpy(lag->key, member.key, sizeof(lag->key));
     snprintf(lag->name, sizeof(lag->name), "%s", member.name);
-    lag->shown_as = state_words[health_state(survey->subject, index)].word;
+    lag->shown_as = state_words[state].word;
+    lag->is_replaced = state == SHOWN_REPLACED;
     if (member.state == GOSSIP_MEMBER_LEFT)
         say(lag, LAG_GONE, "left", "has left the cluster");
+    else if (lag->is_replaced)
+        say(lag, LAG_GONE, "evicted", "is a former key; its name has a new one");
     else if (member.state == GOSSIP_MEMBER_EVICTED)
         say(lag, LAG_GONE, "evicted",
             subject_is_removed(survey->subject, &member) ? "was removed" : "is out of the cluster");

@@ -16,6 +16,7 @@ struct lag {
     char name[GOSSIP_NAME_MAX + 1];
     struct gossip_address address; /* Port 0: none. */
     bool is_self;
+    bool is_replaced;   /* It is the former key of another member. */
     bool is_known;      /* Whether lacks means anything. */
     bool lacks_pruned;  /* It lacks events that are pruned here. They have no age. */
     uint64_t lacks;     /* Events that it is not known to have. This node: held-back events. */

@@ -1,6 +1,9 @@
 /* GET /v1/live for programs. */
 #include "cmd/server/api/live.h"
 
+#include <string.h>
+
+#include "cmd/answers/health.h"
 #include "cmd/answers/problems.h"
 #include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
@@ -20,6 +23,27 @@ static void add_problems(const struct subject *subject, struct text *text)
         json_put_text(text, NULL, &sentence);
     }
     json_close_list(text);
+}
+
+/* The lines of `gossip status`, without their label. */
+static void add_warnings(const struct subject *subject, struct text *text)
+{
+    enum { LABEL_WIDTH = sizeof("warning") };
+    struct subject plain = *subject;
+    struct text lines = {0};
+
+    plain.colour = false;
+    health_add_warnings(&plain, LABEL_WIDTH, &lines);
+    json_open_list(text, "warnings");
+    for (size_t at = LABEL_WIDTH; at < lines.size && !lines.failed;) {
+        size_t length = strcspn(lines.data + at, "\n");
+
+        json_put_bytes(text, NULL, lines.data + at, length);
+        at += length + 1 + LABEL_WIDTH;
+    }
+    json_close_list(text);
+    text->failed = text->failed || lines.failed;
+    text_clear(&lines);
 }
 
 static void add_rates(const struct live *live, struct text *text)
@@ -90,6 +114,7 @@ void live_json_begin(const struct live *live, const struct subject *subject, uin
     lags_add_summary(&live->lags, &summary);
     json_put_text(ret_text, "summary", &summary);
     add_problems(subject, ret_text);
+    add_warnings(subject, ret_text);
     json_put_number(ret_text, "kept", subject_events_kept(subject));
     json_put_number(ret_text, "files", has_room ? room.files : 0);
     json_put_number(ret_text, "limit", has_room ? room.limit : 0);

@@ -129,7 +129,7 @@ static void add_member(const struct lag *lag, bool colour, size_t width, bool is
 static void add_members(const struct lags *lags, const struct subject *subject, bool is_narrow,
                         struct text *text)
 {
-    bool folds = subject_count_folded(subject, FORMER_SHOWN_MAX) > 0;
+    bool folds = subject->folding != FOLD_NONE;
     bool colour = subject->colour;
     size_t width = strlen("NAME");
     size_t folded = 0;
@@ -143,13 +143,13 @@ static void add_members(const struct lags *lags, const struct subject *subject, 
     text_add(text, "\n");
     for (size_t i = 0; i < lags->count; i++) {
         if (folds && lags->items[i].level == LAG_GONE && !lags->items[i].is_self)
-            folded++;
+            folded += !lags->items[i].is_replaced;
         else
             add_member(&lags->items[i], colour, width, is_narrow, text);
     }
     if (folded > 0) {
         plain_former(folded, "member", text);
-        text_add(text, "\n");
+        text_add(text, is_narrow ? "\n" : "; `gossip members --former` lists them\n");
     }
 }
 

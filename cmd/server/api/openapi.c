@@ -48,7 +48,7 @@ static const struct {
      "waits_for:[Holder]},renewals:integer,renewals_held:integer,transport?:<integer>,joins?:[{@"
      "join}]}"},
     {"Live", "{node:string,version:string,started_ms:integer,time_ms:integer,summary:string,"
-             "problems:[string],kept:integer,files:integer,limit:integer,"
+             "problems:[string],warnings:[string],kept:integer,files:integer,limit:integer,"
              "rates:<number>,members:[{name:string,key:string,self:boolean,"
              "address:string|null,state:string,level:string,why:string,lacks:integer|null,"
              "behind_ms:integer|null,heard_ms:integer|null,shown_as:string}],"

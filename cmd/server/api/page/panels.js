@@ -33,9 +33,25 @@ function showSummary(text, className) {
   document.title = `${panel('node').textContent}: ${text}`;
 }
 
-function showRates({problems, rates, kept, files, limit, time_ms, started_ms}) {
+// The verdict of `gossip status` and `gossip top`: [text, class].
+function healthOf({problems, warnings}) {
+  if (problems.length) return [counted(problems.length, 'problem'), 'bad'];
+  return warnings.length ? ['warning', 'unsure'] : ['ok', 'ok'];
+}
+
+// The former key of a present member is no former member.
+function showFormer(members) {
+  const former = members.filter(member => isFormer(member) && member.shown_as !== 'replaced');
+  const [summary, list] = panel('former').children;
+  panel('former').hidden = former.length === 0;
+  setText(summary, counted(former.length, 'former member'));
+  setText(list, former.map(({name, shown_as}) => `${name} (${shown_as})`).join(', '));
+}
+
+function showRates(answer) {
+  const {rates, kept, files, limit, time_ms, started_ms} = answer;
   const figures = [
-    ['health', problems.length ? counted(problems.length, 'problem') : 'ok', problems.length ? 'bad' : 'ok'],
+    ['health', ...healthOf(answer)],
     ['events written', `${rateText(rates.published)}/s`],
     ['events received', `${rateText(rates.delivered)}/s`],
     ['events kept', count(kept)],
@@ -55,22 +71,17 @@ function showRates({problems, rates, kept, files, limit, time_ms, started_ms}) {
 function showNode(answer) {
   const worst = answer.members.find(member => !member.self)?.level;
   setText(panel('node'), answer.node);
-  showSummary(answer.summary, worst === 'good' ? 'ok' : worst ?? 'gone');
+  showSummary(answer.summary, worst === 'good' ? healthOf(answer)[1] : worst ?? 'gone');
   setText(panel('problems'), answer.problems.join('\n'));
+  setText(panel('warnings'), answer.warnings.join('\n'));
   showRates(answer);
-  fillTable(
-      panel('members'),
-      answer.members.map(({name, shown_as, address, level, lacks, behind_ms, heard_ms, why}) => ({
-                             className : level,
-                             title : `${name}${address ? ` at ${address}` : ''} ${why}`,
-                             cells : [
-                                 name, shown_as,
-                                 lacks !== null     ? count(lacks)
-                                 : level === 'gone' ? '–'
-                                                    : '?',
-                                 ageText(behind_ms), ageText(heard_ms), why
-                             ],
-                         })));
+  showFormer(answer.members);
+  const present = answer.members.filter(member => !isFormer(member));
+  fillTable(panel('members'), present.map(({name, shown_as, address, level, lacks, behind_ms, heard_ms, why}) => ({
+    className: level,
+    title: `${name}${address ? ` at ${address}` : ''} ${why}`,
+    cells: [name, shown_as, lacks !== null ? count(lacks) : level === 'gone' ? '–' : '?', ageText(behind_ms), ageText(heard_ms), why],
+  })));
 }
 
 // events: {name, time_ms, text}, the newest first.

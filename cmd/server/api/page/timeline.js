@@ -3,6 +3,8 @@
 const TIMELINE = {ms: 300000, events: 3000, pauseMs: 5000, inFlightMs: 2000};
 const UNHEARD = [ 'unheard', 'left', 'removed', 'evicted', 'orphaned' ];
 
+const isFormer = member => member.level === 'gone' && !member.self;
+
 class Timeline {
   picture = new Picture();
   isSample = false;      // Events in view are left out.
@@ -15,23 +17,30 @@ class Timeline {
   add(answer) {
     const {picture} = this, now = Math.max(answer.time_ms, picture.end);
     const byName = (a, b) => a.name.localeCompare(b.name, 'en', {numeric: true});
-    for (const member of [...answer.members].sort((a, b) => b.self - a.self || byName(a, b))) this.#addMember(member, now);
+    const members = [...answer.members].sort((a, b) => b.self - a.self || byName(a, b));
+    const present = members.filter(member => !isFormer(member));
+    const isWatched = answer.started_ms === this.#last?.started_ms && now - picture.end <= TIMELINE.pauseMs;
+    for (const member of members) if (member.shown_as !== 'replaced') this.#addMember(member, now, isWatched);
+    for (const member of members) if (member.shown_as === 'replaced') this.#addFormerKey(member, present);
     for (const author of [...answer.authors].sort(byName)) this.#addAuthor(author);
     const authors = answer.authors.map(author => this.#authors.get(author.id));
     if (answer.sample) this.#sampledAt = now;
     for (const event of answer.events) this.#addEvent(event, authors, now);
     if (this.#last) this.#addPause(answer, now);
     else picture.start = Math.min(now, ...picture.events.map(event => event.time)) - 1000;
-    this.#addTraffic(answer.rates, now);
+    this.#addTraffic(answer.rates, now, isWatched);
     picture.end = now;
     this.#last = answer;
     this.#forget();
+    // A former member has a line only while the diagram has one of its events.
+    for (const node of picture.nodes) node.isHidden = node.written.length === 0;
+    for (const member of present) this.#nodeOf(member).isHidden = false;
   }
 
   #nodeOf({key, name}) {
     if (!this.#nodes.has(key)) {
       this.#nodes.set(key, this.picture.addNode(name));
-      this.picture.setLacking(this.#nodes.get(key), 0, 0);
+      this.picture.setLacking(this.#nodes.get(key), 0, 0, false);
     }
     return this.#nodes.get(key);
   }
@@ -41,11 +50,18 @@ class Timeline {
     this.#authors.get(told.id).name = told.name;
   }
 
-  #addMember(member, now) {
+  // One machine has one line, whatever keys it has had.
+  #addFormerKey({key, name}, present) {
+    const node = this.#nodeOf(present.find(member => member.name === name) ?? {key, name}), before = this.#nodes.get(key);
+    if (before && before !== node) this.picture.handOver(before, node);
+    this.#nodes.set(key, node);
+  }
+
+  #addMember(member, now, isWatched) {
     const node = this.#nodeOf(member), down = node.downs.at(-1);
     node.name = member.name;
     if (member.self) this.#self = node;
-    this.#addLacking(node, member, now);
+    this.#addLacking(node, member, now, isWatched);
     if (!UNHEARD.includes(member.shown_as))
         return;
     if (down?.to === this.picture.end && down.text === member.shown_as)
@@ -59,11 +75,13 @@ class Timeline {
   }
 
   // Under load all members lack the events that are on their way. That would hide those that lag.
-  #addLacking(node, {level, lacks, behind_ms}, now) {
+  #addLacking(node, {level, lacks, behind_ms}, now, isWatched) {
+    const {picture} = this, isKnown = lacks !== null;
+    if (!isWatched && node.lacking.at(-1).isKnown) picture.setLacking(node, picture.end, 0, false);
     const last = node.lacking.at(-1), lacked = level === 'good' && behind_ms < TIMELINE.inFlightMs ? 0 : lacks ?? 0;
-    if (lacked === last.count) return;
-    if (last.count === 0) this.picture.setLacking(node, Math.max(last.time, now - behind_ms), 1);
-    this.picture.setLacking(node, now, lacked);
+    if (lacked === last.count && isKnown === last.isKnown) return;
+    if (last.count === 0 && lacked > 0) picture.setLacking(node, Math.max(last.time, now - behind_ms), 1, false);
+    picture.setLacking(node, now, lacked, isKnown);
   }
 
   #addPause(answer, now) {
@@ -72,10 +90,10 @@ class Timeline {
     else if (now - from > TIMELINE.pauseMs) this.#self.downs.push({from, to: now, text: 'not watched'});
   }
 
-  #addTraffic(rates, now) {
+  #addTraffic(rates, now, isWatched) {
     const last = this.picture.traffic.at(-1) ?? {time: now, datagrams: 0, bytes: 0}, span = (now - last.time) / 1000;
     this.picture.traffic.push({time: now, datagrams: last.datagrams + span * rates.datagrams_sent,
-                               bytes: last.bytes + span * rates.bytes_sent});
+                               bytes: last.bytes + span * rates.bytes_sent, isAfterGap: !isWatched});
   }
 
   #addEvent(told, authors, now) {
