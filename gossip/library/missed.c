@@ -101,38 +101,91 @@ int missed_is(struct gossip_reader *reader, const struct frame *frame)
                                             GOSSIP_HASH_SIZE, compare_hashes) == NULL;
 }
 
+/* ---- Looking ahead. ---- */
+
+struct look {
+    struct gossip_reader *reader;
+    progress_report *report;
+    void *context;
+    bool only_next;
+    uint64_t last; /* The delivery number of the last copy that was reported. */
+};
+
+/* Judges the event in reader.copy. Returns 1, or 0 if the look ends there. */
+static int look_at_copy(struct look *look)
+{
+    struct gossip_reader *reader = look->reader;
+    const struct gossip_event_record *record = &reader->copy.record;
+    struct gossip_dot dot = {record->author, record->seq};
+    struct frame frame;
+    int found;
+
+    if (record->delivery <= look->last || progress_has_passed(&reader->progress, dot) ||
+        author_is_contested(reader->gossip->node->authors.items[dot.author], dot.seq))
+        return 1;
+    if (!frame_read(record->body, record->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    if (frame.kind == GOSSIP_EVENT_APPLICATION)
+        return !look->only_next;
+    found = missed_is(reader, &frame);
+    if (found > 0) {
+        look->report(look->context, MISFIT_FORKED, dot);
+        look->last = record->delivery;
+    }
+    return found < 0 ? found : 1;
+}
+
+static int look_in_order(struct look *look)
+{
+    struct gossip_reader *reader = look->reader;
+    uint64_t after = reader->after;
+    int found = 1;
+
+    for (size_t i = 0; i < LOOKED_MAX && found > 0 && after < reader->gossip->node->delivery; i++) {
+        found = event_copy_after(reader->gossip, after, &reader->copy);
+        after = reader->copy.record.delivery;
+        if (found > 0)
+            found = look_at_copy(look);
+    }
+    return found;
+}
+
+/* Copies stand near the beginning of a new epoch of the forked key, however much others write. */
+static int look_at_epochs(struct look *look, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct gossip_reader *reader = look->reader;
+    const struct authors *authors = &reader->gossip->node->authors;
+    size_t left = 4 * (size_t)LOOKED_MAX;
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = (uint32_t)authors->count; i-- > 0;) {
+        struct gossip_dot dot = {i, reader->progress.passed[i].seq + 1};
+        uint64_t last = least(author_have(authors->items[i]), dot.seq + LOOKED_MAX);
+
+        if (memcmp(authors->items[i]->stored.key, key, GOSSIP_KEY_SIZE) != 0)
+            continue;
+        for (; dot.seq <= last && left > 0 && error >= 0; dot.seq++, left--) {
+            error = event_copy_read(reader->gossip, dot, &reader->copy);
+            if (error >= 0)
+                error = look_at_copy(look);
+        }
+    }
+    return error;
+}
+
 int reader_find_missed(struct gossip_reader *reader, bool only_next, progress_report *report,
                        void *context, uint64_t *ret_last)
 {
-    const struct gossip_node *node = reader->gossip->node;
-    const struct gossip_event_record *record = &reader->copy.record;
-    uint64_t after = reader->after;
-    uint64_t last = 0;
+    const struct author *cut = reader->gossip->node->authors.cut;
+    struct look look = {reader, report, context, .only_next = only_next || cut == NULL};
+    int error = look_in_order(&look);
 
-    for (size_t i = 0; i < LOOKED_MAX && after < node->delivery; i++) {
-        int found = event_copy_after(reader->gossip, after, &reader->copy);
-        struct gossip_dot dot = {record->author, record->seq};
-        struct frame frame;
-
-        if (found < 0 && found != GOSSIP_ERR_DAMAGED)
-            return found;
-        /* The reader reports a damaged event when it comes to it. */
-        if (found <= 0 || !frame_read(record->body, record->body_size, &frame))
-            break;
-        after = record->delivery;
-        if (author_is_contested(node->authors.items[dot.author], dot.seq) ||
-            progress_has_passed(&reader->progress, dot))
-            continue;
-        if (frame.kind == GOSSIP_EVENT_APPLICATION && (only_next || node->authors.cut == NULL))
-            break;
-        found = missed_is(reader, &frame);
-        if (found < 0)
-            return found;
-        if (found > 0) {
-            report(context, MISFIT_FORKED, dot);
-            last = after;
-        }
-    }
-    *ret_last = last;
+    for (; cut != NULL && !only_next && error >= 0; cut = cut->next_cut)
+        if (cut->proof != NULL)
+            error = look_at_epochs(&look, cut->stored.key);
+    /* The reader reports a damaged event when it comes to it. */
+    if (error < 0 && error != GOSSIP_ERR_DAMAGED)
+        return error;
+    *ret_last = look.last;
     return GOSSIP_OK;
 }
