@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/base/journal.h"
+#include "cmd/base/text.h"
 #include "cmd/base/ticker.h"
 #include "store/base/node_files.h"
 
@@ -87,6 +88,28 @@ void complain_into(char *ret_line, size_t size)
     kept.size = size;
 }
 
+/* A message can quote a path or a value from a file, which must not steer the terminal. Without
+ * memory, such bytes become question marks. */
+static void print_escaped(char *message)
+{
+    struct text escaped = {0};
+
+    for (const char *line = message; *line;) {
+        size_t length = strcspn(line, "\n");
+
+        text_add_escaped(&escaped, line, length, TEXT_ESCAPE_SCRIPT);
+        line += length;
+        if (*line)
+            text_add_bytes(&escaped, line++, 1);
+    }
+    for (char *at = message; escaped.failed && *at; at++)
+        if (*at != '\n' && (*at < ' ' || *at > '~'))
+            *at = '?';
+    fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? "<3>" : "",
+            escaped.failed || !escaped.data ? message : escaped.data);
+    text_clear(&escaped);
+}
+
 void complain(const char *format, ...)
 {
     char short_of_memory[1024];
@@ -105,8 +128,7 @@ void complain(const char *format, ...)
     if (kept.line)
         snprintf(kept.line, kept.size, "%s", message ? message : short_of_memory);
     else
-        fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? "<3>" : "",
-                message ? message : short_of_memory);
+        print_escaped(message ? message : short_of_memory);
     free(message);
 }
 

@@ -315,6 +315,20 @@ static enum exit_code load(struct loading *loading)
     return write_all(loading, largest);
 }
 
+/* The keys are written by now, so a node that cannot say is no failure of the load. */
+static void warn_of_budget(const char *directory)
+{
+    struct text answer = {0};
+
+    if (ask(&(struct ask){.method = "GET", .path = "/v1/status", .answer = &answer, .quiet = true},
+            directory) == EXIT_OK &&
+        answer.data && strstr(answer.data, "\"outruns_budget\":true"))
+        complain("load: this is more than the budget lets peers take at once, so they get the rest "
+                 "slowly, and later writes of this node wait behind it; watch `gossip peers`, or "
+                 "raise --budget at all nodes");
+    text_clear(&answer);
+}
+
 static enum exit_code report(const struct loading *loading, bool json)
 {
     uint64_t keys = loading->only_checks ? loading->total : loading->written + loading->skipped;
@@ -363,6 +377,8 @@ static enum exit_code run(struct command_line *line)
     if (!loading.file.stream)
         return complain_of_system("cannot open", loading.name, "name a file, or - for a pipe");
     code = load(&loading);
+    if (code == EXIT_OK && loading.written > 0)
+        warn_of_budget(line->directory);
     if (code == EXIT_OK)
         code = report(&loading, line->json);
     load_file_clear(&loading.file);

@@ -36,11 +36,19 @@ static enum exit_code move(const struct directory *directory, const char *from, 
 
 enum exit_code aside_lock(const struct directory *directory, int *ret_lock)
 {
-    char *lock_path = directory_file(directory, DIRECTORY_STORE ".lock");
-    char *path = directory_file(directory, DIRECTORY_STORE);
     struct explanation explanation;
-    int error = lock_acquire(lock_path, path, directory->owner, ret_lock, &explanation);
+    struct complaint complaint;
+    char *lock_path;
+    char *path;
+    int error = node_files_are_shared(directory->descriptor)
+                    ? node_files_check(directory->descriptor, directory->path, &complaint)
+                    : GOSSIP_OK;
 
+    if (error < 0)
+        return exit_for(complain_of(error, &complaint));
+    lock_path = directory_file(directory, DIRECTORY_STORE ".lock");
+    path = directory_file(directory, DIRECTORY_STORE);
+    error = lock_acquire(lock_path, path, directory->owner, ret_lock, &explanation);
     free(lock_path);
     free(path);
     if (error < 0)

@@ -303,6 +303,7 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     struct gossip_time *time = gossip_system_time();
     struct invite_book *book = book_of(api, response);
     const char *addresses = api_argument(request, "address");
+    const char *writes = api_argument(request, "writes");
     struct invitation invitation = {.state = INVITE_ADMITTED};
     struct invite_line line = {0};
     struct gossip_address named;
@@ -348,5 +349,11 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     if (rights_warning(invitation.rights))
         text_print(&response->notice, "%s%s", response->notice.size > 0 ? "; " : "",
                    rights_warning(invitation.rights));
+    if (writes && strpbrk(writes, ",; "))
+        text_print(&response->notice,
+                   "%s--writes takes one prefix, not a list: a comma, semicolon or blank is a part "
+                   "of it, so the member may write only keys that begin with all of that text; "
+                   "give its keys a common prefix",
+                   response->notice.size > 0 ? "; " : "");
     answer_line(&line, &invitation, request->plain, response);
 }

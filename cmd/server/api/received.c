@@ -75,6 +75,9 @@ static void explain_received(const struct subject *subject, const struct api_wai
     }
     if (named > NAMED_MAX)
         text_print(ret_text, " and %zu more", named - NAMED_MAX);
+    if (named > 0 && host_outruns_budget(subject->gossip))
+        text_add(ret_text, "; this node has written more than the budget lets its peers take, so "
+                           "the event may wait behind earlier ones (see --budget)");
 }
 
 bool api_await_received(const struct subject *subject, const struct api_request *request,
