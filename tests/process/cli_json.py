@@ -49,7 +49,7 @@ RUNNING = [
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
-                    "strangers restorable datagrams counters budgets disk floor pruning renewals "
+                    "strangers restorable leaving datagrams counters budgets disk floor pruning renewals "
                     "renewals_held transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems warnings kept files limit rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
