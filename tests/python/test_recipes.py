@@ -4,6 +4,7 @@ Change number N is the amount 2**N, or a name with N. So a result shows which ch
 """
 
 import asyncio
+import itertools
 import json
 import os
 import random
@@ -21,6 +22,7 @@ NODES = "n1", "n2", "n3"
 page = types.ModuleType("page")
 exec("".join(re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/modelling.md").read_text())), vars(page))
 page.uuid = types.SimpleNamespace(uuid4=lambda: uuid.UUID(int=random.getrandbits(128)))  # By the seed.
+page.time = types.SimpleNamespace(time_ns=itertools.count(10**18, 1000).__next__)
 
 
 def bits(total):
@@ -239,3 +241,27 @@ def test_recipe(kind):
 @pytest.mark.parametrize("kind", [NaiveLines, NaiveSet, NaiveRecord, NaiveCounter, NaiveSale, NaiveTable])
 def test_naive_counterpart_fails(kind):
     assert not all(is_right(kind, seed) for seed in range(1, 21))
+
+
+def test_a_record_that_is_made_again_keeps_its_new_fields():
+    async def main(machine):
+        async def command(text):
+            if text == "show":
+                return sorted(page.fields_of(await machine.node.get("k")).items())
+            name, content = text.split()
+            await page.set_fields(machine.node, "k", **{name: content})
+
+        machine.on_command = command
+
+    with Sim(1) as sim:
+        sim.program(main)
+        sim.do("""
+            nodes 2
+            at 15s run n1 "amount 1"
+            at +1s run n1 "amount 2"
+            at +5s partition n1 | n2 for 10s
+            delete n1 "k"
+            at +1s run n1 "amount 6"
+            run n2 "done yes"
+            expect output * "show" "[('amount', '6'), ('done', 'yes')]" within 5m
+            """)
