@@ -90,7 +90,7 @@ class NaiveSet(Set):
 
 class Record(Recipe):
     async def change(self, number):
-        await page.set_fields(self.node, "k", **{str(number): "old", "shared": number})
+        await page.create_record(self.node, "k", **{str(number): "old", "shared": number})
         await page.set_fields(self.node, "k", **{str(number): "new"})
 
     def state(self):
@@ -249,7 +249,7 @@ def test_a_record_that_is_made_again_keeps_its_new_fields():
             if text == "show":
                 return sorted(page.fields_of(await machine.node.get("k")).items())
             name, content = text.split()
-            await page.set_fields(machine.node, "k", **{name: content})
+            await (page.create_record if name == "amount" else page.set_fields)(machine.node, "k", **{name: content})
 
         machine.on_command = command
 
@@ -261,7 +261,9 @@ def test_a_record_that_is_made_again_keeps_its_new_fields():
             at +1s run n1 "amount 2"
             at +5s partition n1 | n2 for 10s
             delete n1 "k"
-            at +1s run n1 "amount 6"
+            at +1s run n1 "done no"
+            at +1s expect values n1 "k" none
+            run n1 "amount 6"
             run n2 "done yes"
             expect output * "show" "[('amount', '6'), ('done', 'yes')]" within 5m
             """)
