@@ -172,14 +172,16 @@ static enum exit_code await_others(struct resolving *resolving, const struct jso
     enum exit_code code = draw_wait(resolving, &values->items[0], &wait_ms);
     uint64_t end_ms = now_ms() + wait_ms;
 
-    while (code == EXIT_OK && !resolving->has_changed && now_ms() < end_ms) {
+    if (code != EXIT_OK)
+        return code;
+    do {
         struct json_values present = {0};
 
         poll(NULL, 0, (int)least(LOOK_MS, timeout_until(end_ms)));
         code = read_values(resolving, &present);
         resolving->has_changed = code == EXIT_OK && strcmp(present.context, values->context) != 0;
         json_values_clear(&present);
-    }
+    } while (code == EXIT_OK && !resolving->has_changed && now_ms() < end_ms);
     return code;
 }
 

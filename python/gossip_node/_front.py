@@ -158,10 +158,9 @@ class BaseNode:
     def _waits_of(self, write: Write, port: Port, now: Callable[[], float]) -> Iterator[float]:
         """Yields how long to wait for a write with a timeout, again and again, and then raises."""
         began, limit_s = now(), self._limit_of(write)
-        silence_s = min(SILENCE_S, max(self._limit(None), ANSWER_S))
         while True:
             spent_s = now() - began
-            left_s = min(limit_s - spent_s, silence_s - min(port.silent_s(), spent_s))
+            left_s = min(limit_s - spent_s, SILENCE_S - min(port.silent_s(), spent_s))
             if left_s <= 1e-6:
                 raise late(round(spent_s, 1))
             yield left_s

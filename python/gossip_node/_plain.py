@@ -21,7 +21,7 @@ from ._library import encode
 from ._options import Options, Path
 from ._remote import Remote
 from ._server import Server
-from ._update import Change, Merge, Update, warn_of_loss, with_condition
+from ._update import NOT_GIVEN, Change, Merge, Update, warn_of_loss, with_condition
 from ._worker import Threaded, Worker
 
 if sys.version_info >= (3, 11):
@@ -202,7 +202,7 @@ class Node(BaseNode):
         return self._write(write)
 
     def put(self, key: str, data: Data, *, context: str | None = None,
-            if_match: str | None = None, if_absent: bool = False,
+            if_match: str | None = NOT_GIVEN, if_absent: bool = False,
             ttl: Seconds = None, once: str | None = None, received_by: int = 0,
             timeout: Seconds = None) -> str:
         """Writes a value, as publish() does. With the context of a Value it replaces only what you
@@ -216,7 +216,7 @@ class Node(BaseNode):
         warn_of_loss(key, context or if_match)
         return self._write(write)
 
-    def delete(self, key: str, *, context: str | None = None, if_match: str | None = None,
+    def delete(self, key: str, *, context: str | None = None, if_match: str | None = NOT_GIVEN,
                once: str | None = None, received_by: int = 0, timeout: Seconds = None) -> str:
         """Deletes the values of a key, as put() replaces them."""
         write = write_of(encode(key, "key"), None, once, received_by, timeout, context)

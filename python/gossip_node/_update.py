@@ -14,12 +14,19 @@ from ._library import encode
 Change = Callable[[bytes | None], Data | None]
 Merge = Callable[[list[bytes]], Data]
 
-_warned_lines: set[tuple[str, int]] = set()
+NOT_GIVEN = "(not given)"  # The default of if_match. None may come of `value and value.context`.
+WARNINGS_MAX = 1000
+
+_warned_lines: set[str] = set()
 
 
 def with_condition(write: Write, if_match: str | None, if_absent: bool = False) -> Write:
     if if_match is None and not if_absent:
-        return write
+        raise Invalid("if_match is None; for a key without a value, put with if_absent=True, or use update()")
+    if if_match is NOT_GIVEN:
+        if not if_absent:
+            return write
+        if_match = None
     if write.context is not None or (if_match is not None and if_absent):
         raise Invalid("give only one of context, if_match and if_absent")
     return write._replace(is_conditional=True,
@@ -31,11 +38,13 @@ def warn_of_loss(key: str, context: str | None) -> None:
     if context not in partly_read:
         return
     caller = sys._getframe(1).f_back or sys._getframe(1)
-    line = caller.f_code.co_filename, caller.f_lineno
-    if line not in _warned_lines:
+    line = f"{caller.f_code.co_filename}:{caller.f_lineno}"
+    if caller.f_globals.get("__package__") in ("asyncio", "concurrent.futures", __package__):
+        line = f"a task for {key!r}"  # Its calling line is not known, so the key tells such puts apart.
+    if line not in _warned_lines and len(_warned_lines) < WARNINGS_MAX:
         _warned_lines.add(line)
         log: Callable[[int, str], None] = _system.logger.log if _system.may_wait() else _system.log
-        log(logging.WARNING, f"{line[0]}:{line[1]}: this put drops values of {key!r}: the key had several, "
+        log(logging.WARNING, f"{line}: this put drops values of {key!r}: the key had several, "
                              "and .data is only the newest. Use update() with merge, or .all[0] if you "
                              "mean to drop the others")
 

@@ -27,7 +27,7 @@ from ._library import encode
 from ._options import Options, Path
 from ._remote import Remote
 from ._server import Server
-from ._update import Change, Merge, Update, warn_of_loss, with_condition
+from ._update import NOT_GIVEN, Change, Merge, Update, warn_of_loss, with_condition
 from ._worker import Threaded, Worker
 
 __all__ = ["Node", "Steps", "View", "connect"]
@@ -108,6 +108,24 @@ async def _wait_for(port: Port, feed: Feed[T], seconds: float) -> bool:
         port.wake()
         is_late = await bell.future
     return not is_late
+
+
+_turns: weakref.WeakValueDictionary[object, asyncio.Lock] = weakref.WeakValueDictionary()
+
+
+@contextlib.asynccontextmanager
+async def _turn_at(node: Node, key: str, seconds: float) -> AsyncIterator[None]:
+    """The tasks of a loop update a key one by one. Otherwise each write would send all others back."""
+    lock = _turns.setdefault((id(node), id(asyncio.get_running_loop()), key), asyncio.Lock())
+    try:
+        await asyncio.wait_for(lock.acquire(), seconds if seconds < math.inf and lock.locked() else None)
+    except asyncio.TimeoutError:
+        raise TimedOut(f"cannot update {key!r:.80}: earlier updates of it take too long. Nothing was "
+                       "written; try again") from None
+    try:
+        yield
+    finally:
+        lock.release()
 
 
 class Steps(BaseSteps[T], AsyncIterator[T]):
@@ -208,7 +226,7 @@ class Node(BaseNode):
         return await self._write(write)
 
     async def put(self, key: str, data: Data, *, context: str | None = None,
-                  if_match: str | None = None, if_absent: bool = False,
+                  if_match: str | None = NOT_GIVEN, if_absent: bool = False,
                   ttl: Seconds = None, once: str | None = None, received_by: int = 0,
                   timeout: Seconds = None) -> str:
         """Writes a value. Puts that wait at the same time share a commit."""
@@ -217,7 +235,7 @@ class Node(BaseNode):
         warn_of_loss(key, context or if_match)
         return await self._write(write)
 
-    async def delete(self, key: str, *, context: str | None = None, if_match: str | None = None,
+    async def delete(self, key: str, *, context: str | None = None, if_match: str | None = NOT_GIVEN,
                      once: str | None = None, received_by: int = 0, timeout: Seconds = None) -> str:
         """Deletes the values of a key."""
         write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
@@ -227,12 +245,13 @@ class Node(BaseNode):
                      ttl: Seconds = None, timeout: Seconds = None) -> bytes | None:
         """As gossip_node.Node.update(). change and merge are plain functions."""
         update = Update(key, change, merge, ttl, self._limit(timeout), asyncio.get_running_loop().time)
-        while write := update.plan(await self._read(update.key, update.left_s)):
-            try:
-                await self._call(update.left_s, self._port.driver.write, write)
-                break
-            except Stale:
-                update.check_time()
+        async with _turn_at(self, key, update.left_s):
+            while write := update.plan(await self._read(update.key, update.left_s)):
+                try:
+                    await self._call(update.left_s, self._port.driver.write, write)
+                    break
+                except Stale:
+                    update.check_time()
         return update.result
 
     async def _read(self, key: bytes, seconds: float, complete: bool = False) -> Reading:

@@ -6,11 +6,12 @@ usage: cli_alone.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose test
 
 import contextlib
 import os
+import select
 import shutil
 import sys
 import unittest
 
-from fixture import NO, OK, OWN_ADDRESS, TIMED_OUT, Connection, wait_until
+from fixture import NO, OK, OWN_ADDRESS, PATIENCE, TIMED_OUT, Connection, wait_until
 from members import MembersFixture
 
 ALONE = "--join", OWN_ADDRESS.replace(":0", ":9"), "--alone-after", "1ms"
@@ -71,6 +72,16 @@ class AloneTest(MembersFixture):
                 self.assertEqual(response.headers["Gossip-Complete"], "yes")
                 self.assertIn(b'"key":"k","count":1', response.read())
         self.assertEqual(self.call("b", "get", "k").err, "")
+
+    def test_waiting_reads_have_a_share(self):
+        self.init("b", cluster=self.key)
+        self.start_alone("b")
+        clients = [Connection(self.path("b")) for _ in range(129)]
+        for client in clients:
+            self.addCleanup(client.close)
+            client.request("GET", "/v1/keys?complete=1")
+        (refused,) = select.select([client.sock for client in clients], [], [], PATIENCE)[0]
+        self.assertIn(b"503", refused.recv(16))
 
     def stop_both(self):
         self.add("b")

@@ -4,14 +4,13 @@
 usage: cli_updates.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
-import concurrent.futures
 import contextlib
 import json
-import os
+import shlex
 import sys
 import unittest
 
-from fixture import OK, USAGE, Connection, gossip, wait_until
+from fixture import GOSSIP, OK, USAGE, Connection, gossip
 from members import MembersFixture
 
 CONFLICT = 5
@@ -72,14 +71,12 @@ class UpdatesTest(MembersFixture):
 
     def test_resolve_lets_another_node_go_first(self):
         self.add("b")
-        none, merged = self.context("k"), self.path("merged")
+        none = self.context("k")
         for _ in range(2):
             self.do("a", "put", "--context", none, "--received-by", "1", "k", "tea\n")
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            other = pool.submit(self.lines, "b", "resolve", "k", "--with", f"touch {merged}; sort -u")
-            wait_until(lambda: os.path.exists(merged), "b has read both values")
-            self.assertEqual(self.do("a", "put", "k", "tea\n"), "a:3")
-            self.assertEqual(other.result(), [{"dot": "a:3", "unchanged": True}])
+        at_a = shlex.join([GOSSIP, "put", "--dir", self.path("a"), "--received-by", "1", "k", "tea\n"])
+        self.assertEqual(self.lines("b", "resolve", "k", "--with", at_a + " >&2; sort -u"),
+                         [{"dot": "a:3", "unchanged": True}])
 
     def test_resolve_ends_equal_values(self):
         none = self.context("k")

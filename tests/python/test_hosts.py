@@ -8,6 +8,7 @@ import signal
 
 import pytest
 from support import BE_PATIENT, OWN_ADDRESS, PATIENCE, gossip, program, service, until
+import types
 
 import gossip_node
 
@@ -290,3 +291,11 @@ def test_reads_say_that_the_node_lacks_its_values(place, caplog):
             call(keys, complete=True, timeout=0.05)
     place.start("n1", listen=address)
     assert node.get("k", complete=True, timeout=PATIENCE).data == b"v"
+
+
+def test_a_short_stall_does_not_end_a_write_with_a_longer_timeout():
+    node = gossip_node._front.BaseNode()
+    node.timeout = 1
+    write = gossip_node._front.write_of(b"k", b"", None, 1, 30)
+    stalled = types.SimpleNamespace(silent_s=lambda: 3)
+    assert next(node._waits_of(write, stalled, iter([0, 3]).__next__)) == 7

@@ -1,5 +1,6 @@
 """Conditional writes and update()."""
 
+import asyncio
 import contextlib
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,11 +15,11 @@ def add_one(old):
     return b"%d" % (int(old or 0) + 1)
 
 
-def make_conflict(node, *values, ttls=(None, None)):
-    node.put("k", b"")
-    context = node.get("k").context
+def make_conflict(node, *values, ttls=(None, None), key="k"):
+    node.put(key, b"")
+    context = node.get(key).context
     for value, ttl in zip(values, ttls):
-        node.put("k", value, context=context, ttl=ttl)
+        node.put(key, value, context=context, ttl=ttl)
 
 
 def test_conditions(node):
@@ -30,7 +31,7 @@ def test_conditions(node):
                  lambda: node.delete("k", if_match=old)):
         with pytest.raises(gossip_node.Stale):
             call()
-    for terms in ({"if_match": ""}, {"if_match": old}, {"if_match": old, "if_absent": True},
+    for terms in ({"if_match": ""}, {"if_match": None}, {"if_match": old}, {"if_match": old, "if_absent": True},
                   {"context": old, "if_absent": True}):
         with pytest.raises(gossip_node.Invalid):
             node.put("other", b"", **terms)
@@ -56,6 +57,26 @@ def test_processes_lose_no_change(place, node):
             """, place.folder / "n1")) for _ in range(8)]
         assert [child.wait(PATIENCE) for child in children] == [0] * 8
     assert node.get("k").all == [b"400"]
+
+
+@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
+def test_tasks_take_turns(node):
+    tries = []
+
+    async def main():
+        await asyncio.gather(*(node.inner.update("k", lambda old: tries.append(old) or add_one(old), timeout=PATIENCE)
+                               for _ in range(50)))
+
+    node.loop.run_until_complete(main())
+    assert node.get("k").all == [b"50"] and len(tries) == 50
+
+
+@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
+def test_tasks_warn_for_each_key(node, caplog):
+    for key in "x", "y":
+        make_conflict(node, b"1", b"2", key=key)
+        node.put(key, node.get(key).data, if_match=node.get(key).context)
+        assert f"drops values of '{key}'" in caplog.text
 
 
 @plain

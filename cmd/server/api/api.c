@@ -95,6 +95,8 @@ void api_response_clear(struct api_response *response)
     api_stream_close(response->stream);
     free(response->lines);
     api_wait_close(response->wait);
+    if (response->watchers)
+        --*response->watchers;
     *response = (struct api_response){0};
 }
 

@@ -103,6 +103,7 @@ struct api_response {
     /* Set if a read is put off. Handle the request again, without may_wait, once api_may_retry() or
      * after timeout_ms. */
     enum api_retry retry;
+    size_t *watchers; /* Where such a read counts meanwhile. */
 
     int status;               /* The HTTP status. */
     enum exit_code exit_code; /* The exit code for the `gossip` command. */

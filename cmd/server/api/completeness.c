@@ -16,10 +16,15 @@ bool api_may_retry(struct api *api, const struct api_response *response)
                                                   : !host_is_early(api->options.gossip);
 }
 
-static bool put_off(enum api_retry retry, uint64_t timeout_ms, struct api_response *response)
+static bool put_off(struct api *api, enum api_retry retry, uint64_t timeout_ms,
+                    struct api_response *response)
 {
     *response =
         (struct api_response){.pending = true, .retry = retry, .timeout_ms = (uint32_t)timeout_ms};
+    if (retry == RETRY_WHEN_COMPLETE) {
+        response->watchers = &api->watchers[api->asker];
+        ++*response->watchers;
+    }
     return true;
 }
 
@@ -34,11 +39,12 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
      * wait as long, and then tell the truth about what follows. */
     if (request->route->handle == api_handle_view)
         return may_wait && host_is_early(api->options.gossip) &&
-               put_off(RETRY_AFTER_START, EARLY_MS, response);
+               put_off(api, RETRY_AFTER_START, EARLY_MS, response);
     if (!api_is_set(request, "complete") || is_complete(api))
         return false;
     if (may_wait)
-        return put_off(RETRY_WHEN_COMPLETE, api_number(request, "timeout_ms", DEFAULT_MS),
+        return !api_has_room(api, request, VERB_WAITS_MAX, response) ||
+               put_off(api, RETRY_WHEN_COMPLETE, api_number(request, "timeout_ms", DEFAULT_MS),
                        response);
     if (api->options.transport)
         api_answer_error(response, 504, EXIT_TIMED_OUT, "the node still lacks its values",
