@@ -81,11 +81,27 @@ class Set(Recipe):
 
 
 class NaiveSet(Set):
+    """The whole set or list in one value, of which the newest wins."""
+
     async def change(self, number):
         await self.node.update("k", lambda old: b"%b %d" % (old or b"", number), lambda values: values[0])
 
     def numbers(self):
         return set(map(int, self.view["k"].all[0].split()))
+
+
+class List(Recipe):
+    """Each change adds two entries, removes one, and ticks both."""
+
+    async def change(self, number):
+        kept, removed = [await page.add_entry(self.node, "milk", amount=number) for _ in range(2)]
+        await page.remove_entry(self.node, self.view, removed)
+        for entry in removed, kept:
+            await page.set_property(self.node, entry, "done", "yes")
+
+    def result(self):
+        ticked = [int(entry["amount"][0]) for entry in page.entries(self.view).values() if "done" in entry]
+        return {number for number in ticked if ticked.count(number) == 1}
 
 
 class Record(Recipe):
@@ -233,7 +249,7 @@ def is_right(kind, seed):
                    for run in runs.values())
 
 
-@pytest.mark.parametrize("kind", [Lines, Set, Record, Counter, Sale, Table])
+@pytest.mark.parametrize("kind", [Lines, Set, List, Record, Counter, Sale, Table])
 def test_recipe(kind):
     assert [seed for seed in SEEDS if not is_right(kind, seed)] == []
 
