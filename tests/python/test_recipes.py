@@ -91,16 +91,19 @@ class NaiveSet(Set):
 
 
 class List(Recipe):
-    """Each change adds two entries, removes one, and ticks both."""
+    """Each change adds two entries, and removes one. Two users tick both, from an old screen."""
 
     async def change(self, number):
-        kept, removed = [await page.add_entry(self.node, "milk", amount=number) for _ in range(2)]
+        kept, removed = [await page.add_entry(self.node, "milk", amount=number, done="") for _ in range(2)]
+        screen = page.entries(self.view)
         await page.remove_entry(self.node, self.view, removed)
         for entry in removed, kept:
-            await page.set_property(self.node, entry, "done", "yes")
+            for user in "ann", "bob":
+                await page.set_property(self.node, screen, entry, "done", user)
 
     def result(self):
-        ticked = [int(entry["amount"][0]) for entry in page.entries(self.view).values() if "done" in entry]
+        ticked = [int(entry["amount"].data) for entry in page.entries(self.view).values()
+                  if sorted(entry["done"].all) == [b"ann", b"bob"]]
         return {number for number in ticked if ticked.count(number) == 1}
 
 
