@@ -150,8 +150,8 @@ class Indexing(Temporary):
 
 
 class Stale(Error):
-    """Nothing was written, because the key has changed since you read it, or is not absent; read it
-    again, or use update()."""
+    """Nothing was written, because a condition does not hold, or the key was written over 64 times since
+    you read it; read it again, or use update()."""
 
     code = -22
 

@@ -217,7 +217,7 @@ class Sim:
         process.told = len(process.errors)
         has_failed = bool(process.errors) or outputs[0] is None
         output = (repr(process.errors[0]) if process.errors else
-                  "the program has not set machine.on_command" if has_failed else str(outputs[0]))
+                  "the program has not set machine.on_command yet" if has_failed else str(outputs[0]))
         cut = output.encode(errors="replace")[:size - 1] + b"\0"
         ctypes.memmove(ret_output, cut, len(cut))
         return int(has_failed)
