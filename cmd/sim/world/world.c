@@ -14,6 +14,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
+#include "gossip/members/absence.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"
 
@@ -480,6 +481,27 @@ static void take_notices(struct world_node *node)
     }
 }
 
+/* Readiness and health can change although the node sends and saves the same. So the trace also
+ * gets their verdicts, for one peer in turn. gossip_health() would not do: it begins exchanges. */
+static void trace_verdicts(struct world_node *node)
+{
+    const struct gossip_node *core = node->gossip->node;
+    uint64_t verdicts = core->goals.readiness.supply;
+
+    if (core->peers.count > 0) {
+        const struct peer *peer = core->peers.items[node->steps % core->peers.count];
+
+        verdicts = verdicts << 1 | absence_is_indirect(core, peer);
+        verdicts = verdicts << 1 | suspicion_is_indirect(core, peer);
+        verdicts =
+            verdicts << 1 | (peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(core, peer));
+        verdicts =
+            verdicts << 1 | (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX &&
+                             peer->quiet_ms >= KEEP_LEAST_MS);
+    }
+    trace_number(&node->world->trace, verdicts);
+}
+
 static void check_spin(struct world_node *node)
 {
     struct world *world = node->world;
@@ -583,6 +605,7 @@ static void run_node(struct world_node *node)
     if (!virtual_network_is_held(world->network, node->number)) {
         world->stats.steps++;
         node->steps++;
+        trace_verdicts(node);
         check_spin(node);
         check_budget(world);
         world_age_node(node);
