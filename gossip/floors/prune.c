@@ -3,9 +3,9 @@
 #include "gossip/floors/raise.h"
 #include "gossip/floors/spent.h"
 #include "gossip/history/coverage.h"
-#include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/museum.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
@@ -170,7 +170,7 @@ static bool may_overtake(const struct slice *slice, const struct peer *peer)
     return (slice->flags & PRUNE_FORCED) != 0 ||
            ((slice->flags & PRUNE_JAMMED) != 0 &&
             (peer->holdings.flags & RECEIPT_TAKES_FLOORS) != 0 &&
-            (is_jammed(peer) || absence_is_indirect(slice->node, peer)));
+            (is_jammed(peer) || presence_is_reported(slice->node, peer)));
 }
 
 /* Finds whether the members let an event go. Notes up to where they let its author's events go.

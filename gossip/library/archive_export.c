@@ -15,6 +15,7 @@
 #include "gossip/history/witness.h"
 #include "gossip/members/cuts.h"
 #include "gossip/membership.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 
 /* An export that is not read for so long no longer holds pruning back. */
@@ -179,7 +180,7 @@ static bool all_read_signatures(const struct gossip *gossip)
 
     for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
         if (member.state == GOSSIP_MEMBER_ACTIVE && member.version != 0 &&
-            member.version < GOSSIP_VERSION_NUMBER(0, 3, 0))
+            member.version < ability_since(CAN_READ_SIGNED_ARCHIVES))
             return false;
     }
     return true;

@@ -6,6 +6,7 @@
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/museum.h"
 #include "gossip/sync/reports.h"
 
@@ -18,14 +19,9 @@ enum {
     CALL_BACK_MS = 4 * GOSSIP_HELLO_MAX_MS,
 };
 
-static bool is_heard(const struct gossip_node *node, const struct peer *peer)
-{
-    return peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(node, peer);
-}
-
 static bool is_silent(const struct gossip_node *node, const struct peer *peer, uint64_t limit_ms)
 {
-    return limit_ms != 0 && holdings_takes_part(peer) && !is_heard(node, peer) &&
+    return limit_ms != 0 && holdings_takes_part(peer) && !presence_is_heard(node, peer) &&
            absence_ms(node, peer) >= limit_ms;
 }
 
@@ -77,7 +73,7 @@ static bool hears_most(const struct gossip_node *node, bool hears_any)
         if (!holdings_takes_part(peer) || rights_expiry_ms(peer->certificate.rights) != 0)
             continue;
         lasting++;
-        heard += is_heard(node, peer);
+        heard += presence_is_heard(node, peer);
     }
     return hears_any && 2 * heard > lasting;
 }
@@ -101,8 +97,8 @@ static bool is_overdue(const struct gossip_node *node, const struct peer *peer)
     uint64_t expiry_ms = rights_expiry_ms(peer->certificate.rights);
 
     return is_silent(node, peer, expiry_ms) &&
-           (peer->silent_ms == 0 ||
-            node->now_ms - peer->silent_ms >= least(expiry_ms, CALL_BACK_MS));
+           (peer->presence.silent_ms == 0 ||
+            node->now_ms - peer->presence.silent_ms >= least(expiry_ms, CALL_BACK_MS));
 }
 
 /* A silence proves nothing while this node is cut off or down. Afterwards members come back one by
@@ -114,8 +110,8 @@ static bool has_expired(const struct gossip *gossip, const struct peer *peer)
     uint64_t deaf_ms = absence_ms(node, peer) - least(heard_ms, absence_ms(node, peer));
 
     return gossip->hearing_ms != 0 && is_overdue(node, peer) &&
-           heard_ms >=
-               (peer->heard || deaf_ms == 0 ? least(4 * deaf_ms, CALL_BACK_MS) : CALL_BACK_MS);
+           heard_ms >= (peer->presence.heard || deaf_ms == 0 ? least(4 * deaf_ms, CALL_BACK_MS)
+                                                             : CALL_BACK_MS);
 }
 
 static int longest_silent_first(const void *a, const void *b)

@@ -9,16 +9,18 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
+#include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/goals.h"
 #include "gossip/sync/greet.h"
 
 /* Lets gossip_run() begin the exchange if one is wanted now. */
-static bool is_reached(struct gossip *gossip, struct peer *peer, uint64_t mark)
+static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
 {
     enum exchange_state before = peer->exchange;
-    bool is = goals_is_reached(gossip->node, peer, mark);
+    bool is = goals_pursue(gossip->node, peer, mark);
 
     if (peer->exchange != before)
         gossip->deadline_ms = 0;
@@ -48,7 +50,7 @@ uint64_t gossip_catch_up(struct gossip *gossip)
 bool gossip_has_caught_up(struct gossip *gossip, size_t index, uint64_t mark)
 {
     return index < gossip->node->peers.count &&
-           is_reached(gossip, gossip->node->peers.items[index], mark);
+           pursue(gossip, gossip->node->peers.items[index], mark);
 }
 
 bool gossip_has_answered(struct gossip *gossip, size_t index, uint64_t mark)
@@ -81,18 +83,14 @@ static void show_lack(const struct gossip_node *node, const struct lack *lack, s
 static uint64_t unheard_ms(const struct gossip_node *node, const struct peer *peer)
 {
     return least(absence_ms(node, peer),
-                 node->now_ms - most(node->lasting.start.ms, peer->silent_ms));
+                 node->now_ms - most(node->lasting.start.ms, peer->presence.silent_ms));
 }
 
-static bool is_heard(const struct gossip_node *node, const struct peer *peer)
+static bool is_missing(const struct gossip_node *node, const struct peer *peer)
 {
     if (MUSEUM(CRY_WOLF))
-        return node->now_ms - peer->heard_ms < node->options.period_ms;
-    /* After a long quiet, a NAT may have closed the way. Others are asked until the verdict. */
-    return peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(node, peer) ||
-           (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX &&
-            peer->quiet_ms >= KEEP_LEAST_MS) ||
-           MUSEUM(ALL_IS_WELL);
+        return node->now_ms - peer->presence.heard_ms >= node->options.period_ms;
+    return !presence_is_heard(node, peer) && !presence_is_pending(peer) && !MUSEUM(ALL_IS_WELL);
 }
 
 static void judge_member(struct gossip_node *node, const struct peer *peer,
@@ -101,13 +99,12 @@ static void judge_member(struct gossip_node *node, const struct peer *peer,
     const struct lack *lack = &peer->holdings.theirs;
     const struct author *author;
 
-    if (!is_heard(node, peer)) {
+    if (is_missing(node, peer)) {
         health->progress = GOSSIP_PROGRESS_UNHEARD;
         health->for_ms = unheard_ms(node, peer);
         return;
     }
-    if (node->standing.knows_limited && peer->holdings.version != 0 &&
-        peer->holdings.version < LIMITS_VERSION) {
+    if (node->standing.knows_limited && !peer_can(peer, CAN_READ_LIMITS)) {
         health->progress = GOSSIP_PROGRESS_TOO_OLD;
         return;
     }
@@ -141,14 +138,14 @@ static void judge_lack(struct gossip_node *node, const struct peer *peer,
 }
 
 /* A peer with many authors lists them only for a node that asks. */
-bool health_has_values(struct gossip *gossip)
+bool health_poll_values(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
-    enum supply supply = node->goals.readiness.supply;
+    enum supply supply = node->readiness.supply;
 
     for (size_t i = 0; supply == SUPPLY_LACKING && !node->has_left && i < node->peers.count; i++) {
         if (node->peers.items[i]->state == GOSSIP_PEER_ALIVE)
-            (void)is_reached(gossip, node->peers.items[i], 1);
+            (void)pursue(gossip, node->peers.items[i], 1);
     }
     if (MUSEUM(READY_EARLY))
         return true;
@@ -173,14 +170,14 @@ static void judge_self(struct gossip *gossip, struct gossip_health *health)
             continue; /* It gets no more events. */
         judge_lack(node, peer, health);
         if (!node->goals.has_caught_up)
-            (void)is_reached(gossip, peer, 1);
+            (void)pursue(gossip, peer, 1);
     }
     if (is_alone && alone_ms != UINT64_MAX) {
         health->progress = GOSSIP_PROGRESS_UNHEARD;
         health->for_ms = alone_ms;
     }
     health->has_caught_up = node->goals.has_caught_up;
-    health->lacks_values = node_keeps_events(node) && !health_has_values(gossip);
+    health->lacks_values = node_keeps_events(node) && !health_poll_values(gossip);
 }
 
 int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret_health)

@@ -13,6 +13,7 @@
 #include "gossip/library/newest.h"
 #include "gossip/reader.h"
 #include "gossip/renewal.h"
+#include "gossip/state/abilities.h"
 #include "gossip/values.h"
 
 /* ---- Running a node. ---- */
@@ -182,7 +183,7 @@ uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOS
 uint64_t host_names_revision(const struct gossip *gossip);
 
 /* The first version that reads the certificate of a limited member. */
-#define LIMITS_VERSION GOSSIP_VERSION_NUMBER(0, 4, 0)
+#define LIMITS_VERSION ability_since(CAN_READ_LIMITS)
 
 /* Whether the cluster has or had such a member; and whether key is known as one without a limit. */
 bool host_knows_limited(const struct gossip *gossip);
@@ -208,8 +209,9 @@ uint64_t values_revision(const struct gossip *gossip);
 /* Reads the one key of values again, as if only the events of clock counted. IO, DAMAGED, NOMEM. */
 int values_read_as_of(struct gossip_values *values, const struct gossip_vclock *clock);
 
-/* Whether the node has its values: see gossip_health.lacks_values. */
-bool health_has_values(struct gossip *gossip);
+/* Returns whether the node has its values (sync/readiness.h). If not, this call also asks the peers
+ * for what the node needs to know to find that out. */
+bool health_poll_values(struct gossip *gossip);
 
 /* Whether the node is new, and views still hold their first copy back. */
 bool host_is_early(const struct gossip *gossip);

@@ -1,5 +1,6 @@
 #include "gossip/library/intake.h"
 
+#include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 
 enum { SAVED_ENTRIES = 256 };
@@ -38,7 +39,7 @@ int intake_accept(struct gossip *gossip, struct take *take)
     if (result >= 0 && node->reissue.has_diverged)
         return GOSSIP_ERR_EXISTS;
     if (result > 0)
-        result = amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
+        result = epoch_note_evidence(node, GOSSIP_EVIDENCE_EVENTS);
     if (result >= 0)
         result = import_commit(gossip);
     return result < 0 ? result : intake_save(gossip, take);

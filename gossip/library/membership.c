@@ -8,6 +8,7 @@
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/sync/receipts.h"
 
@@ -62,7 +63,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.version = peer->holdings.version;
         member.away_ms = absence_ms(node, peer);
         member.is_overtaken = holdings_is_overtaken(node, peer);
-        member.is_indirect = suspicion_is_indirect(node, peer);
+        member.is_indirect = presence_is_indirect(node, peer);
         member.is_reported = peer->holdings.is_reported;
         member.lacks_revocation = revocations_lacks(node, peer);
     }

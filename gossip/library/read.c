@@ -9,6 +9,7 @@
 #include "gossip/base/builtin_store.h"
 #include "gossip/library/consumer.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/museum.h"
 #include "gossip/library/poison.h"
 #include "gossip/format/proof.h"
@@ -471,7 +472,7 @@ int gossip_peer(const struct gossip *gossip, size_t index, struct gossip_peer *r
         .state = peer->state,
         .in_step = peer->in_step,
         .still_in_step = peer->in_step && peer->in_step_number == node->delivery,
-        .heard_ms = peer->heard ? node->now_ms - peer->heard_ms : UINT64_MAX,
+        .heard_ms = peer->presence.heard ? node->now_ms - peer->presence.heard_ms : UINT64_MAX,
         .exchanges = peer->exchanges,
         .answered = peer->answers};
     memcpy(ret_peer->key, peer->certificate.key, GOSSIP_KEY_SIZE);
@@ -482,7 +483,7 @@ bool gossip_peer_is_indirect(const struct gossip *gossip, size_t index)
 {
     const struct gossip_node *node = gossip->node;
 
-    return index < node->peers.count && suspicion_is_indirect(node, node->peers.items[index]);
+    return index < node->peers.count && presence_is_indirect(node, node->peers.items[index]);
 }
 
 int gossip_budget_use(const struct gossip *gossip, enum gossip_budget budget,

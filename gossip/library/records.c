@@ -4,6 +4,7 @@
 #include "gossip/format/archive.h"
 #include "gossip/library/service.h"
 #include "gossip/members/revocations.h"
+#include "gossip/sync/spread.h"
 
 int check_writable(const struct gossip *gossip)
 {

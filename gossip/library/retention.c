@@ -5,6 +5,7 @@
 #include "gossip/floors/floor_store.h"
 #include "gossip/history/once.h"
 #include "gossip/library/reading.h"
+#include "gossip/members/lacks.h"
 #include "gossip/membership.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
@@ -191,7 +192,7 @@ int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
     for (size_t i = 0; i < node->authors.count && node->floor.exists; i++)
         floor.events += node->authors.items[i]->stored.floor;
     for (size_t i = 0; i < node->peers.count && floor.gap != GOSSIP_GAP_TAKING; i++) {
-        enum gossip_gap gap = gap_state(node, node->peers.items[i]);
+        enum gossip_gap gap = lacks_gap(node, node->peers.items[i]);
 
         if (gap > floor.gap || gap == GOSSIP_GAP_TAKING) {
             floor.gap = gap;

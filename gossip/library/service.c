@@ -758,7 +758,7 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     }
     if (!gossip->is_uncounted)
         gossip->node->lasting.has_waited = gossip_node_may_publish(gossip->node);
-    gossip->node->lasting.supply = gossip->node->goals.readiness.supply;
+    gossip->node->lasting.supply = gossip->node->readiness.supply;
     if (gossip_node_is_cloned(gossip->node))
         return stop_as_clone(gossip, &effects);
     gossip->deadline_ms = effects.deadline_ms;

@@ -185,7 +185,7 @@ static int open_round(struct gossip_view *view)
     gossip_values_close(view->before);
     view->values = view->before = NULL;
     view->end = gossip->node->delivery;
-    view->is_complete = health_has_values(gossip);
+    view->is_complete = health_poll_values(gossip);
     error = gossip_values_open(gossip, &query, &view->values);
     if (error < 0 || !view->skips_renewals || view->phase == PHASE_LOST)
         return error;
@@ -224,7 +224,7 @@ static int begin_changes(struct gossip_view *view)
 
     if (error < 0 ||
         (view->phase == PHASE_CURRENT && view->end == view->reader->gossip->node->delivery &&
-         view->is_complete == health_has_values(view->reader->gossip)))
+         view->is_complete == health_poll_values(view->reader->gossip)))
         return error;
     error = open_round(view);
     view->phase = error < 0 ? PHASE_RESUMED : PHASE_CHANGES;

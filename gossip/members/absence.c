@@ -4,6 +4,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/membership.h"
 
 /* The meta record has, for each member that is away, its node id and the milliseconds. */
@@ -65,19 +66,6 @@ void absence_note_in_step(struct peer *peer)
     peer->absence.was_long = false;
 }
 
-bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer)
-{
-    return peer->state != GOSSIP_PEER_ALIVE && peer->end == NULL &&
-           peer->reported.fresh_ms > node->now_ms;
-}
-
-uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *peer)
-{
-    return peer->state == GOSSIP_PEER_SILENT ? most(peer->heard_ms + node_periods(node, 30),
-                                                    peer->silent_ms + node_periods(node, 10))
-                                             : 0;
-}
-
 uint64_t absence_hour_ms(const struct gossip_node *node)
 {
     return most(node->options.absent_ms / HOURS, node->options.period_ms);
@@ -93,7 +81,7 @@ static uint64_t time_to_save(const struct gossip_node *node, const struct peer *
     uint64_t ms = absence_ms(node, peer);
 
     if (peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL || peer->has_left ||
-        absence_is_indirect(node, peer) || ms < absence_hour_ms(node))
+        presence_is_reported(node, peer) || ms < absence_hour_ms(node))
         return 0;
     /* Past the limit the time still counts, for `remove --silent-for`, but at last only daily. */
     for (uint64_t limit_ms = absence_last_ms(node, &peer->certificate); ms >= limit_ms;
@@ -176,7 +164,7 @@ void absence_keep(struct gossip_node *node, const struct gossip_node *stale)
         absence->was_long = known->absence.was_long;
         absence->before_ms = 0;
         /* The new node has yet to greet the members that the old one heard. */
-        if (known->state != GOSSIP_PEER_ALIVE && !absence_is_indirect(stale, known)) {
+        if (known->state != GOSSIP_PEER_ALIVE && !presence_is_reported(stale, known)) {
             absence->before_ms = known->absence.before_ms;
             absence->since_ms = known->absence.since_ms;
             absence->since_wall_ms = known->absence.since_wall_ms;

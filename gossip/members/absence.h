@@ -22,13 +22,6 @@ uint64_t absence_last_ms(const struct gossip_node *node, const struct certificat
 /* Call this when peer was heard so long ago, by this node or another. */
 void absence_end(struct gossip_node *node, struct peer *peer, uint64_t ago_ms);
 
-/* Whether this node does not hear peer, and a neighbour reports that some node does. */
-bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer);
-
-/* Until then neighbours may not have noticed that peer, which this node has heard itself, is gone.
- */
-uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *peer);
-
 /* The limit of absence divided by 720: an hour by default, and at least a period. */
 uint64_t absence_hour_ms(const struct gossip_node *node);
 

@@ -8,6 +8,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/lacks.h"
 #include "gossip/membership.h"
+#include "gossip/state/abilities.h"
 
 static bool is_own(const struct gossip_node *node, uint32_t author)
 {
@@ -89,7 +90,7 @@ void holdings_note_receipt(struct peer *peer, uint64_t flags, uint64_t revision,
     holdings->version = flags >> RECEIPT_VERSION_SHIFT & RECEIPT_VERSION_MASK;
     if (holdings->version == 0)
         holdings->version = GOSSIP_VERSION_NUMBER(0, 2, 0);
-    if (holdings->version >= GOSSIP_VERSION_NUMBER(0, 4, 0))
+    if (peer_can(peer, CAN_MEND_PRUNED_FORKS))
         holdings->misreads_floor = false;
     holdings->revision = revision;
     holdings->cuts = cuts;
@@ -212,10 +213,4 @@ void holdings_check(const struct gossip_node *node, const struct sample *sample)
            author->stored.cut != 0);
     assert(peer->holdings.has_receipt || peer->holdings.flags == 0);
     assert(peer->absence.since_ms <= node->now_ms);
-}
-
-bool holdings_is_before_0_4(const struct peer *peer)
-{
-    return peer->holdings.version != 0 ? peer->holdings.version < GOSSIP_VERSION_NUMBER(0, 4, 0)
-                                       : !peer->searches;
 }

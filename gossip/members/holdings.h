@@ -63,7 +63,4 @@ enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer
 
 void holdings_check(const struct gossip_node *node, const struct sample *sample);
 
-/* Whether peer runs a version before 0.4.0, as far as we can tell. */
-bool holdings_is_before_0_4(const struct peer *peer);
-
 #endif

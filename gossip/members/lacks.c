@@ -4,6 +4,8 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
+#include "gossip/members/holdings.h"
+#include "gossip/state/outbox.h"
 
 enum {
     BEHIND_PERIODS = 10,
@@ -30,8 +32,9 @@ static bool is_theirs_open(const struct gossip_node *node, const struct peer *pe
     const struct lack *lack = &peer->holdings.theirs;
     const struct author *author = lack->seq == 0 ? NULL : authors_get(&node->authors, lack->author);
 
-    return author != NULL && !author_is_contested(author, lack->seq) &&
-           gossip_vclock_get(&peer->holdings.clock, author->stored.number) < lack->seq &&
+    if (author == NULL || author_is_contested(author, lack->seq))
+        return false;
+    return gossip_vclock_get(&peer->holdings.clock, author->stored.number) < lack->seq &&
            node->now_ms - lack->seen_ms <
                periods(node, peer, STUCK_PERIODS + 3 * (node->peers.count - node->peers.out_count));
 }
@@ -72,9 +75,11 @@ static void follow(const struct gossip_node *node, const struct peer *peer, stru
     }
     if (!is_open)
         lack->seq = 0;
-    if (now->has < now->seq &&
-        (!is_open || (lack->since_ms == node->now_ms &&
-                      lot_of(node, now->author) < lot_of(node, lack->author))))
+    if (now->has >= now->seq)
+        return;
+    /* If one exchange shows several authors with missing events, the lowest lot is followed. */
+    if (!is_open ||
+        (lack->since_ms == node->now_ms && lot_of(node, now->author) < lot_of(node, lack->author)))
         *lack = *now;
 }
 
@@ -164,4 +169,47 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
                          authors_get(&node->authors, holdings->theirs.author)->stored.floor
                      ? node->now_ms
                      : holdings->advanced_ms);
+}
+
+/* Whether the reason for which we noted a gap with peer still holds. */
+static bool is_gap_open(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct peer_gap *gap = &peer->holdings.gap;
+
+    if (gap->state == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE || node->has_left)
+        return false;
+    if (gap->seq == 0) /* No event is missing, but its floor covers another branch of our chain. */
+        return holdings_differ_in_own(node, peer);
+    return authors_lack(&node->authors, gap->author, gap->seq);
+}
+
+enum gossip_gap lacks_noted_gap(const struct gossip_node *node, const struct peer *peer)
+{
+    if (floor_is_taking(&node->floor) && node->floor.giver == peer)
+        return GOSSIP_GAP_TAKING;
+    if (!is_gap_open(node, peer))
+        return GOSSIP_GAP_NONE;
+    if (node_keeps_events(node) && node->floor.table == NULL)
+        return GOSSIP_GAP_UNABLE;
+    return peer->holdings.gap.state;
+}
+
+bool lacks_suspects_fork(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_ALIVE && holdings_differ(node, peer) &&
+           peer->holdings.differs_ms + node_periods(node, PROOF_PERIODS) <= node->now_ms;
+}
+
+enum gossip_gap lacks_gap(const struct gossip_node *node, const struct peer *peer)
+{
+    enum gossip_gap state = lacks_noted_gap(node, peer);
+    bool has_either_pruned = node->floor.exists || (peer->holdings.flags & RECEIPT_HAS_FLOOR) != 0;
+
+    if (state > GOSSIP_GAP_WAITING)
+        return state;
+    /* The fork is our own, and we are about to mend it by taking the peer's floor. */
+    if (state == GOSSIP_GAP_WAITING && holdings_differ_in_own(node, peer))
+        return state;
+    /* A fork stays unproven if the events that would prove it have been pruned. */
+    return has_either_pruned && lacks_suspects_fork(node, peer) ? GOSSIP_GAP_FORKED : state;
 }

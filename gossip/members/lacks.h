@@ -9,6 +9,9 @@
 #include "gossip/membership.h"
 #include "gossip/state/state.h"
 
+/* A fork that can be proven is proven within a few round trips, well within this time. */
+enum { PROOF_PERIODS = 30 };
+
 /* An exchange shows that peer has so many events of an author, and whether it has a cut there. */
 void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE],
                 uint64_t has, bool is_cut);
@@ -23,5 +26,15 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
 
 /* peer and we are in step, so neither lacks anything. */
 void lacks_end(struct peer *peer);
+
+/* Whether peer has held other events than ours for longer than a proof takes. */
+bool lacks_suspects_fork(const struct gossip_node *node, const struct peer *peer);
+
+/* Whether we lack events that peer has pruned, and what sync/gap.c is doing about it. */
+enum gossip_gap lacks_noted_gap(const struct gossip_node *node, const struct peer *peer);
+
+/* The gap as users see it: that of lacks_noted_gap(), or FORKED if we and peer hold different
+ * branches of a fork that pruning has made unprovable. */
+enum gossip_gap lacks_gap(const struct gossip_node *node, const struct peer *peer);
 
 #endif

@@ -2,14 +2,10 @@
 
 #include <assert.h>
 
-#include "gossip/members/absence.h"
+#include "gossip/members/presence.h"
 #include "gossip/membership.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
-
-static bool is_old(const struct peer *peer)
-{
-    return peer->holdings.version != 0 && peer->holdings.version < GOSSIP_VERSION_NUMBER(0, 4, 0);
-}
 
 uint32_t route_next_hop(const struct gossip_node *node, uint32_t member)
 {
@@ -18,10 +14,10 @@ uint32_t route_next_hop(const struct gossip_node *node, uint32_t member)
 
     if (peer->state == GOSSIP_PEER_ALIVE)
         return member;
-    return absence_is_indirect(node, peer) && informant->state == GOSSIP_PEER_ALIVE &&
-                   !is_old(peer) && !is_old(informant)
-               ? informant->number
-               : NO_PEER;
+    if (!presence_is_reported(node, peer) || informant->state != GOSSIP_PEER_ALIVE)
+        return NO_PEER;
+    return peer_can(peer, CAN_ROUTE) && peer_can(informant, CAN_ROUTE) ? informant->number
+                                                                       : NO_PEER;
 }
 
 bool route_read(struct reader *message, struct route *ret_route)

@@ -6,6 +6,7 @@
 #include "gossip/members/former.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 
 static void hash_text(const struct gossip_node *node, const char *text,
@@ -106,7 +107,7 @@ static bool has_old_member(const struct gossip_node *node)
         const struct peer *peer = node->peers.items[i];
 
         if (holdings_takes_part(peer) && holdings_is_present(node, peer) &&
-            peer->holdings.version != 0 && peer->holdings.version < GOSSIP_VERSION_NUMBER(0, 4, 0))
+            !peer_can(peer, CAN_READ_SHORT_TOKENS))
             return true;
     }
     return false;

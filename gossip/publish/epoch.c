@@ -4,6 +4,8 @@
  */
 #include "gossip/publish/epoch.h"
 
+#include <string.h>
+
 #include "gossip/history/deliver.h"
 #include "gossip/state/museum.h"
 #include "gossip/publish/publish.h"
@@ -109,4 +111,60 @@ bool epoch_is_unconfirmed(const struct gossip_node *node)
 
     return self->in_run.confirmed < node->amnesia.alone_seq &&
            self->in_run.confirmed < author_have(self);
+}
+
+static const struct author *own(const struct gossip_node *node)
+{
+    return node->authors.items[node->self];
+}
+
+void epoch_note_start(struct gossip_node *node)
+{
+    struct since_start *start = &node->lasting.start;
+
+    if (!start->has_begun)
+        start->was_set_back = start->began_set_back = node->amnesia.evidence != 0;
+}
+
+int epoch_note_evidence(struct gossip_node *node, unsigned bit)
+{
+    struct amnesia *amnesia = &node->amnesia;
+    int error;
+
+    if ((amnesia->evidence & bit) != 0 || MUSEUM(OLD_EPOCH))
+        return GOSSIP_OK;
+    node->lasting.start.was_set_back = true;
+    error = epoch_save_evidence(node, amnesia->evidence | bit);
+    if (error < 0)
+        return error;
+    return node_notice(node, GOSSIP_NOTICE_EVIDENCE, NO_PEER,
+                       (struct gossip_dot){node->self, own(node)->stored.have}, amnesia->evidence);
+}
+
+int epoch_yield(struct gossip_node *node, const struct gossip_address *address)
+{
+    struct gossip_notice notice = {.kind = GOSSIP_NOTICE_CLONED,
+                                   .dot = {node->self, own(node)->stored.have},
+                                   .address = *address};
+    int error;
+
+    if (node->amnesia.is_yielding)
+        return GOSSIP_OK;
+    node->amnesia.is_yielding = true;
+    memcpy(notice.name, node->identity->certificate.name, sizeof(notice.name));
+    error = batch_save_number(&node->batch, "cloned", 1);
+    return error < 0 ? error : batch_notice(&node->batch, &notice);
+}
+
+/* Asks for the hash of our last event, if there is one, and for that of the next. */
+int epoch_ask(struct gossip_node *node, uint32_t peer)
+{
+    uint64_t have = author_have(own(node));
+    uint8_t seqs[16];
+    struct wire_hashes_ask message = {.author = own(node)->stored.id,
+                                      .seqs = {seqs, have == 0 ? 8 : 16}};
+
+    put_fixed(seqs, have == 0 ? 1 : have, 8);
+    put_fixed(seqs + 8, have + 1, 8);
+    return node_ask_hashes(node, peer, &message);
 }

@@ -38,4 +38,17 @@ int epoch_save_evidence(struct gossip_node *node, unsigned evidence);
 /* Whether no member has confirmed the event of amnesia.alone_seq. */
 bool epoch_is_unconfirmed(const struct gossip_node *node);
 
+/* Remembers, for the life of the process, whether it began with a store that was set back. */
+void epoch_note_start(struct gossip_node *node);
+
+/* Notes a sign that the store was set back. bit is one of enum gossip_evidence. NOMEM. */
+int epoch_note_evidence(struct gossip_node *node, unsigned bit);
+
+/* Another process at address has our key, and it goes on instead of this node. Notes that for this
+ * start and the next. NOMEM. */
+int epoch_yield(struct gossip_node *node, const struct gossip_address *address);
+
+/* Asks a peer what it has of our present epoch. NOMEM. */
+int epoch_ask(struct gossip_node *node, uint32_t peer);
+
 #endif

@@ -263,14 +263,19 @@ static bool may_write(const struct gossip_node *node)
     if (floor_is_taking(&node->floor) &&
         !(node->floor.stage == FLOOR_TURNING && node->reissue.has_diverged))
         return false;
-    return node_keeps_events(node) && !node->has_left && !node->space.is_read_only &&
-           epoch_may_write(node) && !cuts_key_is_evicted(node, node->identity->key);
+    if (!node_keeps_events(node) || node->has_left || node->space.is_read_only)
+        return false;
+    return epoch_may_write(node) && !cuts_key_is_evicted(node, node->identity->key);
+}
+
+static bool has_work(const struct reissue *reissue)
+{
+    return reissue->is_due || reissue->fetching > 0 || reissue->waiting_count > 0;
 }
 
 bool reissue_rests(const struct reissue *reissue)
 {
-    return reissue->has_issued && !reissue->is_due && reissue->fetching == 0 &&
-           reissue->waiting_count == 0;
+    return reissue->has_issued && !has_work(reissue);
 }
 
 int reissue_time(struct gossip_node *node)
@@ -283,9 +288,7 @@ int reissue_time(struct gossip_node *node)
         reissue->seek_ms = 0;
         reissue->seeks = true;
     }
-    if ((!reissue->is_due && reissue->waiting_count == 0 && !reissue->seeks &&
-         reissue->fetching == 0) ||
-        !may_write(node))
+    if ((!has_work(reissue) && !reissue->seeks) || !may_write(node))
         return GOSSIP_OK;
     if (reissue->waiting_count == 0 && reissue->fetching == 0 && !has_forked(node)) {
         reissue->is_due = false;
@@ -318,9 +321,7 @@ uint64_t reissue_deadline(const struct gossip_node *node)
     uint64_t deadline = UINT64_MAX;
     bool is_alone;
 
-    if ((!reissue->is_due && reissue->seek_ms == 0 && reissue->fetching == 0 &&
-         reissue->waiting_count == 0) ||
-        !may_write(node))
+    if ((!has_work(reissue) && reissue->seek_ms == 0) || !may_write(node))
         return UINT64_MAX;
     if (reissue->is_due)
         return node->now_ms;
@@ -361,11 +362,16 @@ void reissue_check(const struct gossip_node *node, const struct sample *sample)
 
     for (size_t i = 0; i < reissue->fetch_count; i++) {
         assert((reissue->fetches[i].stage == BRANCH_DONE) == (reissue->fetches[i].lineage == NULL));
+        assert(node->authors.items[reissue->fetches[i].author]->stored.cut != 0);
         fetching += reissue->fetches[i].stage != BRANCH_DONE;
     }
     assert(fetching == reissue->fetching && fetching <= REISSUE_FETCHES_MAX);
+    assert(reissue->waiting_count <= REISSUES_MAX);
     for (size_t i = 0; i < reissue->waiting_count && sample->is_whole; i++) {
         assert(i == 0 || reissue->waiting[i - 1].hlc <= reissue->waiting[i].hlc);
+        assert(i == 0 || reissue->waiting[i - 1].hlc < reissue->waiting[i].hlc ||
+               memcmp(reissue->waiting[i - 1].hash, reissue->waiting[i].hash, GOSSIP_HASH_SIZE) <
+                   0);
         bytes += reissue->waiting[i].bytes;
     }
     assert(bytes == reissue->waiting_bytes || !sample->is_whole);

@@ -1,7 +1,42 @@
 /*
- * Writes own events again that a fork has cut off. For each own author that has forked, the node
- * collects the application events from the cut on, in every branch that it or a peer holds. It
- * writes them in its present epoch, each with the hash of the original.
+ * The repair of a fork: the node writes its own events again that the fork has cut off.
+ *
+ * THE PROBLEM
+ *
+ * A node whose store was set back unnoticed gives new events the numbers of events that it has
+ * forgotten. Its chain then has two branches, and members disagree about what a dot means. No
+ * member can choose a branch for all, so all drop both. The events of both were written in good
+ * faith, however, and only their owner can sign them again.
+ *
+ * THE STATES
+ *
+ *   Differing   Two peers see different hashes for one dot. They search for the first such dot,
+ *               and join two seals of the author into a proof (sync/forks.c).
+ *   Cut         The proof spreads. At each member, the author's events from that dot on no longer
+ *               count, but stay stored (members/cuts.c).
+ *   Fetching    The owner collects these "originals" from its own store (originals.c), from peers
+ *               (branch_fetch.c), and from what peers have kept of a pruned branch
+ *               (sync/pruned_branch.c). fetching is above 0, or pages_ms is in the future.
+ *   Learning    The lost store may have mended the fork already. So the owner waits until its peers
+ *               have shown which of its events they hold: has_learnt().
+ *   Writing     In a new epoch, the owner writes a "copy" of each original, and then a list of the
+ *               copies, which outlives pruning (history/issued.c).
+ *   Resting     reissue_rests(). A peer with another branch starts the fetching again.
+ *
+ * If a peer has pruned the events that would prove the fork, there is no cut. The owner then takes
+ * that peer's floor, and first writes copies of its own branch (floors/diverged.h).
+ *
+ * THE RULES
+ *
+ *   1. Only the owner writes copies. It fetches only branches of its own authors that are cut.
+ *   2. Open fetches end first, and then originals are copied in the order of their stamps.
+ *   3. A copy names the hash of its original. An original waits only once, and gets no second copy
+ *      if the owner knows of a first.
+ *   4. A copy of a put must not replace a value that its original had not seen (lineage.h).
+ *   5. Memory is bounded. Originals that find no room are collected again afterwards.
+ *
+ * reissue_check() asserts what rules 1, 2, 3 and 5 mean for the state. Rule 4 concerns values at
+ * all nodes, so the simulator's checker holds it.
  */
 #ifndef GOSSIP_REISSUE_H
 #define GOSSIP_REISSUE_H

@@ -8,6 +8,9 @@
 #include "gossip/state/outbox.h"
 
 enum {
+    /* With this many bytes waiting to be sent, we do not answer pulls. A pull of a few bytes asks
+     * for a whole window, and pulls may come faster than batches end. */
+    SENDING_MAX = 4 * GOSSIP_WINDOW_BYTES,
     MINUTE_MS = 60000,
     DAY_MS = 86400000,
     PERIODS = 10, /* Unused budget adds up to at most this many periods' worth. */
@@ -387,4 +390,29 @@ int budget_note_own_epoch(struct gossip_node *node)
 bool budget_is_outrun_by_epochs(const struct gossip_node *node)
 {
     return own_epochs_debt_ms(node) > DAY_MS;
+}
+
+bool budget_may_answer(const struct gossip_node *node)
+{
+    return node->batch.datagram_bytes < SENDING_MAX;
+}
+
+/* Bytes that were read for peer, less what the time since then has made good. */
+static uint64_t unearned(const struct gossip_node *node, uint32_t number)
+{
+    const struct peer *peer = node->peers.items[number];
+    uint64_t earned = (node->now_ms - peer->read_ms) * GOSSIP_ANSWERS_PER_SECOND / 1000;
+
+    return peer->read_bytes > earned ? peer->read_bytes - earned : 0;
+}
+
+bool budget_may_read(const struct gossip_node *node, uint32_t peer)
+{
+    return unearned(node, peer) < GOSSIP_ANSWERS_BYTES;
+}
+
+void budget_note_read(struct gossip_node *node, uint32_t peer, uint64_t bytes)
+{
+    node->peers.items[peer]->read_bytes = unearned(node, peer) + bytes;
+    node->peers.items[peer]->read_ms = node->now_ms;
 }

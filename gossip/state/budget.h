@@ -109,4 +109,11 @@ bool budget_is_outrun_by_epochs(const struct gossip_node *node);
 /* How many peers have used up a budget. */
 size_t budget_members_above(const struct gossip_node *node, enum gossip_budget budget);
 
+/* Whether this batch has room for more answers. */
+bool budget_may_answer(const struct gossip_node *node);
+
+/* Whether this node may read more events to answer peer, and notes how many bytes it has read. */
+bool budget_may_read(const struct gossip_node *node, uint32_t peer);
+void budget_note_read(struct gossip_node *node, uint32_t peer, uint64_t bytes);
+
 #endif

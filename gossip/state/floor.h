@@ -74,7 +74,8 @@ struct floor {
     struct repack *repack;  /* repack.c; NULL: it has no work. */
     uint64_t copies_passed; /* Copies and lists that have gone below the floor in this run. */
     enum floor_stage stage;
-    uint64_t still_ms; /* A peer needs our floor: it must not move before then. prune.c. */
+    const struct peer *giver; /* The peer that gap.c last asked for its floor, or NULL. */
+    uint64_t still_ms;        /* A peer needs our floor: it must not move before then. prune.c. */
 };
 
 static inline bool floor_is_taking(const struct floor *floor)
@@ -118,7 +119,7 @@ struct lack {
 };
 
 /* A peer has pruned an event that we asked for: gap.c. state is never TAKING or UNABLE, which
- * gap_state() finds out anew each time. */
+ * lacks_gap() finds out anew each time. */
 struct peer_gap {
     enum gossip_gap state;
     uint8_t author[GOSSIP_ID_SIZE];

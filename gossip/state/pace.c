@@ -48,7 +48,7 @@ void pace_slow_down(struct gossip_node *node, uint64_t limit_ms)
         least(node->pace.interval_ms * 2, most(limit_ms, node->options.period_ms));
 }
 
-bool pace_takes_telling(struct gossip_node *node)
+bool pace_take_telling(struct gossip_node *node)
 {
     if (node->pace.tell_ms > node->now_ms)
         return false;
@@ -80,4 +80,22 @@ void reports_soon_of_all(struct gossip_node *node)
 {
     node->reports.absent_ms = node->reports.absent_pause_ms = 0;
     reports_soon(node);
+}
+
+void pace_seek_addresses(struct gossip_node *node, unsigned periods)
+{
+    node->pace.addresses_interval_ms = node_periods(node, periods);
+    node->pace.addresses_ms = node->now_ms + node->pace.addresses_interval_ms;
+}
+
+void pace_note_seeking(struct gossip_node *node)
+{
+    node->pace.addresses_ms = node->now_ms + pace_jitter(node, node->pace.addresses_interval_ms);
+    if (node->pace.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
+        node->pace.addresses_interval_ms *= 2;
+}
+
+void pace_explore_next(struct gossip_node *node, uint32_t neighbour)
+{
+    node->reports.next = neighbour;
 }

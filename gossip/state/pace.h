@@ -23,7 +23,7 @@ void pace_slow_down(struct gossip_node *node, uint64_t limit_ms);
 void pace_note_start_of_peer(struct gossip_node *node);
 
 /* Whether it is time to tell peers which nodes we hear. If so, that counts as done. */
-bool pace_takes_telling(struct gossip_node *node);
+bool pace_take_telling(struct gossip_node *node);
 
 /* Call this when a peer has become alive or silent. The node soon tells its peers which nodes it
  * hears, with all such changes in one message. */
@@ -34,5 +34,14 @@ void reports_soon(struct gossip_node *node);
 
 /* The same, and about absent members too: a neighbour may hear one again, now or in a while. */
 void reports_soon_of_all(struct gossip_node *node);
+
+/* Asks a peer where missing ones are, in so many periods and then ever more rarely. */
+void pace_seek_addresses(struct gossip_node *node, unsigned periods);
+
+/* Call this when that question is sent. Plans the next one. */
+void pace_note_seeking(struct gossip_node *node);
+
+/* When we next look for a neighbour that can report on some member, we try this one first. */
+void pace_explore_next(struct gossip_node *node, uint32_t neighbour);
 
 #endif

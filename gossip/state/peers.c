@@ -35,10 +35,10 @@ void peer_end_exchange(struct peer *peer)
 
 void peer_note_heard(struct peer *peer, uint64_t now_ms)
 {
-    peer->heard = true;
-    peer->heard_ms = now_ms;
-    peer->missed = 0;
-    peer->suspicion = SUSPICION_NONE;
+    peer->presence.heard = true;
+    peer->presence.heard_ms = now_ms;
+    peer->presence.missed = 0;
+    peer->presence.suspicion = SUSPICION_NONE;
 }
 
 void peer_note_alive(struct peers *peers, struct peer *peer)
@@ -57,13 +57,68 @@ void peer_note_saved(struct peers *peers, struct peer *peer)
     peers->has_saved = true;
 }
 
+void peer_note_missed(struct peer *peer)
+{
+    peer->presence.missed++;
+    if (peer->presence.unanswered < UINT8_MAX)
+        peer->presence.unanswered++;
+}
+
+void peer_forget_unanswered(struct peer *peer)
+{
+    peer->presence.unanswered = 0;
+}
+
+void peer_suspect(struct peer *peer, enum suspicion suspicion)
+{
+    peer->presence.suspicion = suspicion;
+}
+
+void peer_add_asker(struct peer *peer, uint32_t asker)
+{
+    struct presence *presence = &peer->presence;
+
+    for (size_t i = 0; i < presence->asker_count; i++) {
+        if (presence->askers[i] == asker)
+            return;
+    }
+    if (presence->asker_count < ASKERS_KEPT)
+        presence->askers[presence->asker_count++] = asker;
+}
+
+uint32_t peer_take_asker(struct peer *peer)
+{
+    struct presence *presence = &peer->presence;
+
+    return presence->asker_count == 0 ? NO_PEER : presence->askers[--presence->asker_count];
+}
+
+/* Authors past the last bit share one with an earlier author. If a peer prunes one of them, it gets
+ * no pushes of the other either, until it asks for events of one of them. */
+bool peer_declines_pushes(const struct spread_peer *peer, uint32_t author)
+{
+    uint32_t bit = author % GOSSIP_SPREAD_AUTHORS;
+
+    return (peer->pruned[bit / 8] >> bit % 8 & 1) != 0;
+}
+
+void peer_set_declines_pushes(struct spread_peer *peer, uint32_t author, bool is_pruned)
+{
+    uint32_t bit = author % GOSSIP_SPREAD_AUTHORS;
+
+    if (is_pruned)
+        peer->pruned[bit / 8] |= (uint8_t)(1U << bit % 8);
+    else
+        peer->pruned[bit / 8] &= (uint8_t) ~(1U << bit % 8);
+}
+
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
 {
     peer->state = state;
     peer->exchange = EXCHANGE_NONE;
     peer->in_step = false;
     peer->check_ms = 0;
-    peer->asker_count = 0;
+    peer->presence.asker_count = 0;
     peer->pull.open = false;
     if (state == GOSSIP_PEER_SILENT)
         peer->pull.fails = 0;
@@ -90,8 +145,9 @@ uint64_t peer_patience(const struct peer *peer)
 
 static bool fell_silent_together(const struct peer *a, const struct peer *b)
 {
-    return a->silent_ms != 0 && b->silent_ms != 0 && a->silent_ms < b->silent_ms + TOGETHER_MS &&
-           b->silent_ms < a->silent_ms + TOGETHER_MS;
+    return a->presence.silent_ms != 0 && b->presence.silent_ms != 0 &&
+           a->presence.silent_ms < b->presence.silent_ms + TOGETHER_MS &&
+           b->presence.silent_ms < a->presence.silent_ms + TOGETHER_MS;
 }
 
 void peers_note_firewall(struct peers *peers, struct peer *peer)
@@ -105,34 +161,36 @@ void peers_note_firewall(struct peers *peers, struct peer *peer)
             continue;
         if (fell_silent_together(other, peer))
             return; /* The network has failed, not a firewall. */
-        kept += other->keep_ms != 0;
+        kept += other->presence.keep_ms != 0;
     }
-    if (peer->quiet_ms < KEEP_LEAST_MS || kept >= KEPT_OPEN_MAX)
+    if (peer->presence.quiet_ms < KEEP_LEAST_MS || kept >= KEPT_OPEN_MAX)
         return;
-    peer->keep_ms = peer->keep_ms == 0 ? KEEP_FIRST_MS : peer->keep_ms / 2;
-    peer->keep_ms = most(peer->keep_ms, KEEP_LEAST_MS);
+    peer->presence.keep_ms =
+        peer->presence.keep_ms == 0 ? KEEP_FIRST_MS : peer->presence.keep_ms / 2;
+    peer->presence.keep_ms = most(peer->presence.keep_ms, KEEP_LEAST_MS);
 }
 
 uint64_t peer_keep_due(const struct peer *peer)
 {
-    return peer->keep_ms == 0 ? UINT64_MAX : peer->heard_ms + peer->keep_ms;
+    return peer->presence.keep_ms == 0 ? UINT64_MAX
+                                       : peer->presence.heard_ms + peer->presence.keep_ms;
 }
 
 void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms)
 {
-    uint64_t pause = now_ms - peer->opened_ms;
+    uint64_t pause = now_ms - peer->presence.opened_ms;
 
-    peer->opened_ms = now_ms;
+    peer->presence.opened_ms = now_ms;
     if (pause > KEEP_LEAST_MS + KEEP_LEAST_MS / 8)
-        peer->leaned = 0;
+        peer->presence.leaned = 0;
     else if (pause >= KEEP_LEAST_MS - KEEP_LEAST_MS / 8)
-        peer->leaned++;
+        peer->presence.leaned++;
     peers->has_leaning = peers->has_leaning || peer_leans(peer);
 }
 
 bool peer_leans(const struct peer *peer)
 {
-    return peer->leaned >= LEANS_AFTER;
+    return peer->presence.leaned >= LEANS_AFTER;
 }
 
 void peers_stir_leaning(struct peers *peers)
@@ -327,7 +385,7 @@ int peers_add(struct peers *peers, const struct certificate *certificate, uint32
     peer->state = GOSSIP_PEER_UNREACHED;
     peer->window_bytes = GOSSIP_WINDOW_BYTES / 16;
     peer->rtt_ms = peer->near_ms = RTT_UNKNOWN_MS;
-    peer->verdict_ms = UINT64_MAX;
+    peer->presence = (struct presence){.verdict_ms = UINT64_MAX};
     peers->items[number] = peer;
     insert(peers->by_node, number, place_of_node(peers, certificate->node), number);
     insert(peers->by_key, number, peers_place_of_key(peers, certificate->key), number);
@@ -374,8 +432,8 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     }
     peer->has_boot = true;
     peer->boot_id = boot_id;
-    peer->keep_ms = 0;
-    peer->unanswered = 0;
+    peer->presence.keep_ms = 0;
+    peer->presence.unanswered = 0;
     peer->acks = peer->searches = false;
     peer->search_turn = 0;
     peer->advertised.port = 0;

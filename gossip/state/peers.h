@@ -7,11 +7,11 @@
 
 #include "gossip/base/deadlines.h"
 #include "gossip/format/datagram.h"
+#include "gossip/format/opening.h"
 #include "gossip/state/budget.h"
 #include "gossip/state/floor.h"
 #include "gossip/state/path.h"
 #include "gossip/state/replay.h"
-#include "gossip/sync/spread.h"
 
 struct flow;
 struct proof_half;
@@ -100,16 +100,6 @@ struct goal {
     size_t capacity;
 };
 
-/* How far a store is with getting all values for the first time: readiness.h. Stores hold these
- * numbers. */
-enum fill_stage {
-    FILL_UNKNOWN,
-    FILL_NEW,   /* It has met only new nodes, or none. */
-    FILL_BEGUN, /* It has met a cluster that was there before it. */
-    FILL_DONE,
-    FILL_NEVER, /* It keeps no events. */
-};
-
 /* How far we are with fetching a peer's records: records_first.h. */
 struct records_first {
     unsigned sweeps;     /* Through its records, without a need, until we are done; 0: we are. */
@@ -151,6 +141,58 @@ enum suspicion {
     SUSPICION_BEGUN,
     /* It is silent for us. We are about to ask a few peers whether they hear it. */
     SUSPICION_CONFIRMING,
+};
+
+/* The evidence that a peer is there. members/presence.h explains it, and draws the conclusions. */
+struct presence {
+    /* peers.c assigns these. */
+    bool heard;         /* The peer has sent something valid since this process started. */
+    uint64_t heard_ms;  /* When it last did. */
+    unsigned missed;    /* Unanswered exchanges in a row. Any valid datagram resets the count. */
+    uint8_t unanswered; /* The same count, but other datagrams than an answer do not reset it. */
+    enum suspicion suspicion;
+    uint32_t askers[ASKERS_KEPT]; /* These peers have lost it. We tell them when it answers us. */
+    uint8_t asker_count;
+    /* After this long without a datagram, a firewall may close the way; 0: no firewall is known. */
+    uint64_t keep_ms;
+    uint64_t opened_ms; /* When it last began an exchange with us. */
+    unsigned leaned;    /* See LEANS_AFTER. */
+
+    /* liveness.c assigns these. */
+    bool has_sought;    /* Another node has told us that this peer cannot reach us. */
+    uint64_t quiet_ms;  /* How long it had sent nothing when it first missed an exchange. */
+    uint64_t silent_ms; /* When we last gave it up as silent; 0: never. */
+
+    /* suspicion.c assigns these. */
+    /* When another peer last told us that it hears this one; 0: not since it fell silent. */
+    uint64_t vouched_ms;
+    /* That other peer, if only old versions have vouched, which do not probe first; or NULL. */
+    const struct peer *guesser;
+    uint64_t verdict_ms; /* When to decide whether it is silent for everybody; UINT64_MAX: never. */
+};
+
+/* Whether we and one peer relay events for each other: sync/relay.h. All zero: nothing was said. */
+struct relay_peer {
+    bool agrees;    /* The peer passes on what we push to it. */
+    bool delegates; /* We have agreed to pass on what the peer pushes to us. */
+    unsigned asked; /* How often we have asked the peer to be a relay. */
+};
+
+/* Which new events to pass on to one peer: sync/spread.h. All zero: the peer hears all nodes, and
+ * needs every author's events. */
+struct spread_peer {
+    /* What the peer has told us. */
+    uint8_t *ids; /* Room for GOSSIP_SPREAD_IDS, or NULL. */
+    size_t id_count;
+    bool hears_only; /* True: the peer hears only the nodes in ids. False: it hears all but them. */
+    uint8_t pruned[GOSSIP_SPREAD_AUTHORS / 8]; /* One bit for each author, by number. */
+
+    struct relay_peer relay;
+
+    /* What we have told the peer. */
+    uint64_t told;   /* XOR over the ids of the nodes that we did not hear then; 0: none. */
+    unsigned repeat; /* How many more exchanges repeat it, in case a message is lost. */
+    bool has_news;   /* A member is back: tell it, even if the peer has no other use for it. */
 };
 
 /* Where our exchange with a peer stands. The functions peer_..._exchange() move it on. */
@@ -209,8 +251,6 @@ struct peer {
     bool has_token;           /* It gave us a token; our digests carry the token back. */
     uint64_t token_ms;        /* When we received the token. */
     uint8_t token[GOSSIP_TOKEN_SIZE];
-    bool heard;           /* It has sent something valid since this process started. */
-    uint64_t heard_ms;    /* When it last did. */
     uint64_t rtt_ms;      /* How long it has taken to answer lately. */
     uint64_t near_ms;     /* Its round trip without delays: falls at once, rises slowly. */
     size_t list_place;    /* Where our next list of authors for it begins. */
@@ -220,31 +260,14 @@ struct peer {
     /* Lately more authors differed than the messages of a trie walk can hold. */
     bool is_crowded;
 
-    /* After this long without a datagram, a firewall may close the way; 0: no firewall is known. */
-    uint64_t keep_ms;
-    bool has_sought; /* Another node has said that it cannot reach us. */
-    /* How long it had sent nothing when it first left an exchange unanswered. */
-    uint64_t quiet_ms;
-    /* When we last gave it up as silent; 0: never. */
-    uint64_t silent_ms;
-    /* When another peer last told us that it hears this one; 0: not since it fell silent. */
-    uint64_t vouched_ms;
-    const struct peer *guesser;   /* That peer, if only old versions have told us so; or NULL. */
-    uint32_t askers[ASKERS_KEPT]; /* These peers are told when it answers us. */
-    uint8_t asker_count;
-    uint8_t unanswered; /* As missed, but only an answer or a new boot ends it. */
-    uint8_t revisits;   /* Exchanges out of turn since it was last in step. */
-    enum suspicion suspicion;
-    uint64_t verdict_ms; /* When to decide whether it is silent for everybody; UINT64_MAX: never. */
-    uint64_t opened_ms;  /* When it last began an exchange with us. */
-    unsigned leaned;     /* See LEANS_AFTER. */
+    struct presence presence;
 
     enum exchange_state exchange;
     uint64_t asked_ms; /* When we last began an exchange with it. */
     uint64_t asked_at; /* Number of the last delivery here at asked_ms. */
     size_t asked_next;
-    unsigned missed; /* Exchanges without an answer, in a row. */
-    bool answered;   /* We have answered its exchange, and it may close that exchange. */
+    uint8_t revisits; /* Exchanges out of turn since it was last in step. */
+    bool answered;    /* We have answered its exchange, and it may close that exchange. */
     uint8_t answered_exchange[GOSSIP_NONCE_SIZE];
     bool in_step;            /* The last exchange found no difference. */
     uint64_t in_step_number; /* Number of the last delivery here at that exchange. */
@@ -391,6 +414,23 @@ void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no lon
 /* Notes that something valid has come from peer. So the peer is there: it has missed nothing, and
  * nobody need be asked about it any more. */
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
+
+/* Notes that peer has left an exchange without an answer. */
+void peer_note_missed(struct peer *peer);
+
+/* Resets presence.unanswered: those misses say nothing more about our own network. */
+void peer_forget_unanswered(struct peer *peer);
+
+void peer_suspect(struct peer *peer, enum suspicion suspicion);
+
+/* Remembers that asker has lost peer and waits for our probe, if there is room. peer_take_asker()
+ * removes one such asker and returns it, or NO_PEER. */
+void peer_add_asker(struct peer *peer, uint32_t asker);
+uint32_t peer_take_asker(struct peer *peer);
+
+/* Whether peer gets the events of an author (by number) from other nodes, and wants no pushes. */
+bool peer_declines_pushes(const struct spread_peer *peer, uint32_t author);
+void peer_set_declines_pushes(struct spread_peer *peer, uint32_t author, bool is_pruned);
 
 /* Gives peer its rings, if it has none. NOMEM. */
 int peer_make_rings(struct peer *peer);

@@ -15,6 +15,7 @@
 #include "gossip/state/digest.h"
 #include "gossip/state/held.h"
 #include "gossip/state/peers.h"
+#include "gossip/state/readiness_reason.h"
 #include "gossip/state/runs.h"
 #include "gossip/state/senders.h"
 #include "gossip/state/signed_records.h"
@@ -116,13 +117,11 @@ struct greeter {
     uint8_t token_key[32];
     struct bucket strangers;        /* Limits hellos of unknown keys. */
     struct heard_hellos own_hellos; /* Hellos in the name of our own key. */
-    uint64_t addresses_ms;          /* When to ask a peer where missing ones are. */
-    uint64_t addresses_interval_ms;
-    struct bucket wakes; /* Limits the hellos that own events cause. */
-    uint64_t wake_ms;    /* The next event that may cause some comes after this. */
-    unsigned calls;      /* Rounds of hellos that greet_call() has yet to send, */
-    uint64_t call_ms;    /* when the next one may go, */
-    size_t next_called;  /* and the target with which it begins. */
+    struct bucket wakes;            /* Limits the hellos that own events cause. */
+    uint64_t wake_ms;               /* The next event that may cause some comes after this. */
+    unsigned calls;                 /* Rounds of hellos that greet_call() has yet to send, */
+    uint64_t call_ms;               /* when the next one may go, */
+    size_t next_called;             /* and the target with which it begins. */
 };
 
 /* When the node talks to its peers unasked: pace.c. */
@@ -133,12 +132,23 @@ struct pace {
     uint64_t alert_ms;    /* The pause does not grow before then. */
     /* When to tell peers which nodes we hear; UINT64_MAX: there is nothing new to tell. */
     uint64_t tell_ms;
+    uint64_t addresses_ms; /* When to ask a peer where missing ones are. */
+    uint64_t addresses_interval_ms;
 };
 
 /* Whose turn it is: round.c. */
 struct turns {
     uint32_t next_peer; /* Where the search for the next peer to ask begins. */
     uint32_t watched;   /* The peer that we ask more often than others, or NO_PEER. */
+};
+
+/* Own events that wait for the next push. A push of several events has only one signature, which
+ * every receiver checks. All zero: nothing waits, and the next event is pushed at once. */
+struct spread_gathered {
+    uint32_t author;  /* The epoch that the events belong to. */
+    uint64_t first;   /* Seq of the first one; 0: none waits. */
+    uint64_t bytes;   /* Of all that wait. */
+    uint64_t next_ms; /* When the next push is due. */
 };
 
 /* The pulls from all peers: pull.c. */
@@ -175,22 +185,25 @@ struct inquiries {
     size_t count;
 };
 
-/* goals.c */
+/* Catching up with peers: goals.c. */
 struct goals {
     bool has_caught_up; /* With some peer, since the node was made. */
-    bool are_wanted;    /* Somebody has asked for that. */
-    /* readiness.c */
-    struct readiness {
-        enum fill_stage stage;
-        enum fill_stage saved;
-        enum supply supply;
-        uint64_t limited_until_ms; /* A new node waits so long for limited members; 0: none. */
-        uint64_t drained_ms; /* Since then no member seems to have more. Far word is old, so it must
-                                last. */
-        bool is_offline;
-        uint8_t founding_epoch[GOSSIP_EPOCH_SIZE]; /* In which it created the cluster; or zeros. */
-        bool is_founder; /* It created the cluster, and had met no member before this start. */
-    } readiness;
+    /* A caller has asked whether we have caught up, so exchanges request full lists of authors. */
+    bool are_wanted;
+};
+
+/* Whether the node has its values: readiness.c. readiness.h explains the terms. */
+struct readiness {
+    enum fill_stage stage;
+    enum fill_stage saved; /* The stage in the store. */
+    enum supply supply;
+    enum readiness_reason reason;    /* Of the last verdict. */
+    enum readiness_reason filled_by; /* Set if the stage became FILL_DONE in this run. */
+    uint64_t limited_until_ms;       /* A new node waits until then for limited members; 0: none. */
+    uint64_t drained_ms; /* Since then no member seems to have more than we do; 0: one may. */
+    bool is_offline;
+    uint8_t founding_epoch[GOSSIP_EPOCH_SIZE]; /* In which it created the cluster; or zeros. */
+    bool is_founder; /* It created the cluster, and had met no member before this start. */
 };
 
 /* Comparisons of values with peers: audit.c. None goes on while a floor is taken. */
@@ -253,6 +266,7 @@ struct gossip_node {
     struct flows flows;
     struct inquiries inquiries;
     struct goals goals;
+    struct readiness readiness;
     struct receipts receipts;
     struct reports reports;
     struct gap *gap; /* NULL until a peer has pruned what we ask for. */

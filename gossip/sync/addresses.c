@@ -2,8 +2,9 @@
 
 #include <string.h>
 
-#include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/liveness.h"
 
@@ -66,7 +67,7 @@ int addresses_introduce(struct gossip_node *node, uint32_t number)
         int error;
 
         if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||
-            node->peers.items[other]->missed > 0)
+            node->peers.items[other]->presence.missed > 0)
             continue;
         if (size + sizeof(entry) > sizeof(entries))
             break;
@@ -128,6 +129,22 @@ int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_a
     return error;
 }
 
+int addresses_try_unknown(struct gossip_node *node, const struct gossip_address *address, bool now)
+{
+    int error = addresses_try(node, NO_PEER, address);
+    struct target *target;
+
+    if (error < 0)
+        return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
+    target = targets_find(&node->peers, address);
+    target_allow_one(&node->peers, target, node->now_ms + node->options.period_ms);
+    if (now && (target->sent == 0 ||
+                node->now_ms - target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms >=
+                    node->options.period_ms))
+        target->due_ms = node->now_ms;
+    return GOSSIP_OK;
+}
+
 /* The zone of a link-local address names an interface of the teller's machine. The address helps
  * only if we hear the teller on a link ourselves; then it gets our zone. */
 static bool take_zone(const struct peer *teller, struct gossip_address *address)
@@ -160,7 +177,7 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
     /* Somebody else at this address uses our key. Our hello finds out: a process there proves its
      * key, or the address is our own. */
     if (memcmp(entry, node->identity->node, GOSSIP_ID_SIZE) == 0) {
-        *ret_error = double_heard_of(node, &address);
+        *ret_error = addresses_try_unknown(node, &address, true);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (peer != NO_PEER)
@@ -178,6 +195,13 @@ static struct target *target_of(const struct gossip_node *node, uint32_t peer)
             return &node->peers.targets[i];
     }
     return NULL;
+}
+
+/* Whether we want to reach a member, and have no address to try. */
+static bool lacks_address(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state != GOSSIP_PEER_ALIVE && peer->end == NULL &&
+           target_of(node, peer->number) == NULL;
 }
 
 enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t teller,
@@ -199,11 +223,10 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
             return GOSSIP_DATAGRAM_MALFORMED;
         if (peer != NO_PEER && suspicion_guesser(node, node->peers.items[peer]) == teller)
             suspicion_renew(node, node->peers.items[peer]);
-        /* This address helps only if we know no other one of the peer. Known addresses keep their
-         * pace. */
-        if (peer == NO_PEER || node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
-            node->peers.items[peer]->end != NULL || target_of(node, peer) != NULL ||
-            address_may_have_zone(&address) || targets_find(&node->peers, &address) != NULL)
+        if (peer == NO_PEER || !lacks_address(node, node->peers.items[peer]))
+            continue;
+        /* A link-local address is useless at second hand, and a known one keeps its pace. */
+        if (address_may_have_zone(&address) || targets_find(&node->peers, &address) != NULL)
             continue;
         *ret_error = targets_add(&node->peers, &address, peer, node->now_ms,
                                  node->options.period_ms, &target);
@@ -216,6 +239,13 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
         verdict = GOSSIP_DATAGRAM_ACCEPTED;
     }
     return verdict;
+}
+
+/* Many nodes are asked about a lost peer. Only its watcher (round.c) tells the peer of that. */
+static bool should_tell_sought(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->number == node->turns.watched && peer_can(peer, CAN_REOPEN_PATHS) &&
+           peer->presence.missed == 0;
 }
 
 /* Tells the peer that we watch who has lost it. A NAT may have closed the way, and only the node
@@ -249,14 +279,14 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
         const struct target *target = other == NULL ? NULL : target_of(node, number);
 
-        if (is_heard && number == node->turns.watched && other->searches && other->missed == 0)
+        if (is_heard && should_tell_sought(node, other))
             sought = other;
-        if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE ||
-            (is_heard ? !suspicion_vouch(node, other, peer) : target == NULL || target->is_hearsay))
+        if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE)
             continue;
         if (is_heard) {
-            sizes[true] += write_entries(other, entries[true] + sizes[true]);
-        } else {
+            if (suspicion_vouch(node, other, peer))
+                sizes[true] += write_entries(other, entries[true] + sizes[true]);
+        } else if (target != NULL && !target->is_hearsay) {
             write_entry(other, &target->address, entries[false] + sizes[false]);
             sizes[false] += ENTRY_SIZE;
         }
@@ -298,12 +328,12 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
 
 /* Reports tell that such a member lives. So we ask for only about one of them each time, but first
  * try whether there is a direct way. */
-static bool can_wait(struct gossip_node *node, struct peer *peer)
+static bool put_off_asking(struct gossip_node *node, struct peer *peer)
 {
-    if (!absence_is_indirect(node, peer) || absence_settled_ms(node, peer) > node->now_ms)
+    if (!presence_is_reported(node, peer) || presence_settled_ms(node, peer) > node->now_ms)
         return false;
     if (peer->state != GOSSIP_PEER_SILENT) {
-        if (node->greeter.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
+        if (node->pace.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
             return false;
         if (peer->sought < SOUGHT_MAX) {
             peer->sought++;
@@ -311,6 +341,13 @@ static bool can_wait(struct gossip_node *node, struct peer *peer)
         }
     }
     return random_below(&node->random, node->peers.count - node->peers.out_count) != 0;
+}
+
+/* Whether to ask where a member is that is not alive: it may have moved, or we have no address. */
+static bool is_missing(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_is_present(node, peer) &&
+           (peer->state == GOSSIP_PEER_SILENT || target_of(node, peer->number) == NULL);
 }
 
 int addresses_ask(struct gossip_node *node)
@@ -328,12 +365,11 @@ int addresses_ask(struct gossip_node *node)
         struct peer *peer = node->peers.items[i];
 
         if (peer->state == GOSSIP_PEER_ALIVE) {
-            if (!liveness_leaves_to_gateway(node, peer) &&
+            if (!presence_leaves_to_gateway(node, peer) &&
                 random_below(&node->random, ++alive) == 0)
                 asked = i;
-        } else if (holdings_is_present(node, peer) && addresses.ask.size < sizeof(ids) &&
-                   (peer->state == GOSSIP_PEER_SILENT || target_of(node, i) == NULL) &&
-                   !can_wait(node, peer)) {
+        } else if (addresses.ask.size < sizeof(ids) && is_missing(node, peer) &&
+                   !put_off_asking(node, peer)) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
             addresses.ask.size += GOSSIP_ID_SIZE;
             if (guesser == NO_PEER)

@@ -18,6 +18,10 @@ int addresses_tell_where(struct gossip_node *node, uint32_t number,
 /* Something has come from address. Sends our hello there soon, at most one a period. */
 int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_address *address);
 
+/* Something has come from an address, and we do not know which peer is there. Sends a hello there
+ * now or within a period, at most one a period. NOMEM. */
+int addresses_try_unknown(struct gossip_node *node, const struct gossip_address *address, bool now);
+
 /* Asks one alive peer about nodes whose address we do not know, and about silent ones. A silent
  * node may have moved, and other nodes may hear it. */
 int addresses_ask(struct gossip_node *node);

@@ -173,8 +173,7 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
     amnesia->is_minted = is_new;
     amnesia->end_ms = node->now_ms + node->options.alone_after_ms;
     amnesia->began_with_evidence = evidence != 0;
-    if (!node->lasting.start.has_begun)
-        node->lasting.start.was_set_back = node->lasting.start.began_set_back = evidence != 0;
+    epoch_note_start(node);
     amnesia->may_be_copy = amnesia->may_be_copy || evidence != 0 || amnesia->yielded_before;
     /* With evidence this node waits even if it knows no peer: its store may have lost the peers. */
     if (config->is_offline || config->is_uncounted || node->lasting.has_waited)
@@ -192,50 +191,7 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
     return epoch_save_evidence(node, evidence);
 }
 
-int amnesia_found(struct gossip_node *node, unsigned bit)
-{
-    struct amnesia *amnesia = &node->amnesia;
-    int error;
-
-    if ((amnesia->evidence & bit) != 0 || MUSEUM(OLD_EPOCH))
-        return GOSSIP_OK;
-    node->lasting.start.was_set_back = true;
-    error = epoch_save_evidence(node, amnesia->evidence | bit);
-    if (error < 0)
-        return error;
-    return node_notice(node, GOSSIP_NOTICE_EVIDENCE, NO_PEER,
-                       (struct gossip_dot){node->self, own(node)->stored.have}, amnesia->evidence);
-}
-
-int amnesia_yield(struct gossip_node *node, const struct gossip_address *address)
-{
-    struct gossip_notice notice = {.kind = GOSSIP_NOTICE_CLONED,
-                                   .dot = {node->self, own(node)->stored.have},
-                                   .address = *address};
-    int error;
-
-    if (node->amnesia.is_yielding)
-        return GOSSIP_OK;
-    node->amnesia.is_yielding = true;
-    memcpy(notice.name, node->identity->certificate.name, sizeof(notice.name));
-    error = batch_save_number(&node->batch, "cloned", 1);
-    return error < 0 ? error : batch_notice(&node->batch, &notice);
-}
-
 /* ---- Asking. ---- */
-
-/* Asks for the hash of our last event, if there is one, and for that of the next. */
-int amnesia_ask(struct gossip_node *node, uint32_t peer)
-{
-    uint64_t have = author_have(own(node));
-    uint8_t seqs[16];
-    struct wire_hashes_ask message = {.author = own(node)->stored.id,
-                                      .seqs = {seqs, have == 0 ? 8 : 16}};
-
-    put_fixed(seqs, have == 0 ? 1 : have, 8);
-    put_fixed(seqs + 8, have + 1, 8);
-    return node_ask_hashes(node, peer, &message);
-}
 
 static int ask(struct gossip_node *node, size_t index)
 {
@@ -245,7 +201,7 @@ static int ask(struct gossip_node *node, size_t index)
     amnesia->asked[index].counter = peer_last_box(node->peers.items[amnesia->asked[index].peer]);
     amnesia->asked[index].due_ms =
         node->now_ms + peer_patience(node->peers.items[amnesia->asked[index].peer]);
-    return amnesia_ask(node, amnesia->asked[index].peer);
+    return epoch_ask(node, amnesia->asked[index].peer);
 }
 
 static bool is_asked(const struct amnesia *amnesia, uint32_t peer)
@@ -384,7 +340,7 @@ static enum gossip_verdict judge_boot(struct gossip_node *node, uint32_t peer,
     node->amnesia.known_boot = greeting.message.boot_count;
     *ret_error = batch_save_number(&node->batch, "boot", greeting.message.boot_count);
     if (*ret_error >= 0 && !node->amnesia.is_minted)
-        *ret_error = amnesia_found(node, GOSSIP_EVIDENCE_BOOT);
+        *ret_error = epoch_note_evidence(node, GOSSIP_EVIDENCE_BOOT);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -427,7 +383,7 @@ static bool has_joined_itself(const struct gossip_node *node)
 
 /* Whether peers have told enough and no double is in sight. If the store may be a copy, a double
  * gets some time to show up. */
-static bool may_end_wait(struct gossip_node *node)
+static bool advance_wait(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
 
@@ -457,7 +413,7 @@ static int end_wait(struct gossip_node *node)
 /* Whether the node has caught up with a member that keeps events, or has no such member. */
 static bool has_caught_up(const struct gossip_node *node)
 {
-    const struct readiness *readiness = &node->goals.readiness;
+    const struct readiness *readiness = &node->readiness;
     bool is_settled = readiness->supply == SUPPLY_SETTLED && !readiness->is_offline;
     bool has_keeper = false;
 
@@ -512,7 +468,7 @@ int amnesia_time(struct gossip_node *node)
     /* While the disk is full, answers of peers cannot be saved and would be missing later. So the
      * wait goes on. */
     if (!node_saves_nothing(node) &&
-        (amnesia->end_ms <= node->now_ms || may_end_wait(node) || has_joined_itself(node)))
+        (amnesia->end_ms <= node->now_ms || advance_wait(node) || has_joined_itself(node)))
         return end_wait(node);
     return ask_peers(node);
 }

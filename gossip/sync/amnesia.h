@@ -81,18 +81,8 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
  * must be asked. IO, NOMEM. */
 int amnesia_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new);
 
-/* Notes a sign that the store was set back. bit is one of enum gossip_evidence. NOMEM. */
-int amnesia_found(struct gossip_node *node, unsigned bit);
-
 /* Whether the batch has the first event of this process, and no member could rule out a restore. */
 bool amnesia_writes_alone(const struct gossip_node *node);
-
-/* Another process at address has our key, and it goes on instead of this node. Notes that for this
- * start and the next. NOMEM. */
-int amnesia_yield(struct gossip_node *node, const struct gossip_address *address);
-
-/* Asks a peer what it has of our present epoch. NOMEM. */
-int amnesia_ask(struct gossip_node *node, uint32_t peer);
 
 /* Returns whether the hashes answer our question about our own author. If so, handles them. */
 bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_hashes *hashes,

@@ -5,6 +5,7 @@
 #include "gossip/members/route.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/receive.h"
+#include "gossip/sync/relay.h"
 #include "gossip/sync/serve.h"
 
 static struct wire_bytes rest_of(struct reader message)

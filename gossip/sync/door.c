@@ -15,6 +15,7 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/records_first.h"
+#include "gossip/sync/spread.h"
 
 enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE, ASK_PAUSE_MAX_MS = 120000 };
 

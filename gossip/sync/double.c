@@ -1,6 +1,7 @@
 #include "gossip/sync/double.h"
 
-#include "gossip/sync/amnesia.h"
+#include "gossip/publish/epoch.h"
+#include "gossip/sync/addresses.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/greet.h"
 
@@ -77,9 +78,9 @@ int double_hello(struct gossip_node *node, const struct gossip_address *address,
     meet(node, hello->boot_id);
     node->doubling.hellos++;
     if (!may_answer(node))
-        return greet_try(node, address, true);
+        return addresses_try_unknown(node, address, true);
     error = greet_answer_double(node, address, hello, node->doubling.claim);
-    return error < 0 ? error : greet_try(node, address, false);
+    return error < 0 ? error : addresses_try_unknown(node, address, false);
 }
 
 /* Whether the double goes on and this node stops. */
@@ -98,14 +99,9 @@ int double_welcome(struct gossip_node *node, const struct gossip_address *addres
 {
     meet(node, welcome->boot_id);
     if (is_outdone(node, welcome))
-        return amnesia_yield(node, address);
+        return epoch_yield(node, address);
     node->doubling.is_settled = true; /* The double stops when it hears our claim. */
     return GOSSIP_OK;
-}
-
-int double_heard_of(struct gossip_node *node, const struct gossip_address *address)
-{
-    return greet_try(node, address, true);
 }
 
 bool double_is_open(const struct gossip_node *node)

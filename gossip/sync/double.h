@@ -38,9 +38,6 @@ int double_hello(struct gossip_node *node, const struct gossip_address *address,
 int double_welcome(struct gossip_node *node, const struct gossip_address *address,
                    const struct wire_hello *welcome);
 
-/* A peer says that a process with our key is at address, which may not be ours. NOMEM. */
-int double_heard_of(struct gossip_node *node, const struct gossip_address *address);
-
 /* Whether a double was heard lately and it is not settled which of the two goes on. */
 bool double_is_open(const struct gossip_node *node);
 

@@ -8,6 +8,8 @@
 
 #include "gossip/history/departure.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
@@ -24,6 +26,7 @@
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/record_search.h"
 #include "gossip/sync/records_first.h"
+#include "gossip/sync/spread.h"
 #include "gossip/sync/walk.h"
 
 enum {
@@ -65,16 +68,16 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
     struct wire_digest digest = {.step = STEP_OPEN};
+    struct opening opening = {.walks = true, .searches = true};
     uint8_t *exchange = peer->rings->asked[peer->asked_next++ % EXCHANGES_KEPT];
     int error = spread_tell_again(node, number);
 
     if (error < 0)
         return error;
+    readiness_tell(node, peer, &opening);
+    goals_ask(node, peer, &opening);
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
-    walk_mark(exchange);
-    record_search_mark(exchange);
-    readiness_tell(node, peer, exchange);
-    goals_ask(node, peer, exchange);
+    opening_write(&opening, exchange);
     digest.exchange = exchange;
     peer_begin_exchange(peer);
     peer->asked_ms = node->now_ms;
@@ -185,8 +188,9 @@ static int compare(struct gossip_node *node, uint32_t peer, const struct wire_di
 /* Whether more exchanges with peer would change nothing. One that has left gets no new events. */
 static bool is_settled(const struct gossip_node *node, const struct peer *peer)
 {
-    return (peer->in_step && !revocations_lacks(node, peer)) || peer->has_left ||
-           departure_is_told(node) || gap_state(node, peer) == GOSSIP_GAP_FORKED;
+    if (peer->in_step && !revocations_lacks(node, peer))
+        return true;
+    return peer->has_left || departure_is_told(node) || lacks_gap(node, peer) == GOSSIP_GAP_FORKED;
 }
 
 static int note_step(struct gossip_node *node, struct peer *peer, const struct digest_roots *own,
@@ -222,10 +226,9 @@ static bool is_whole(const struct wire_list *list)
 /* Lists the authors and records that may differ. Returns whether to walk the trie because not all
  * authors fit. Then usually few of them differ, and a list of some authors would hardly show
  * those. */
-static bool list_all(struct gossip_node *node, struct peer *peer, bool records_differ,
-                     struct list *list, struct wire_digest *digest)
+static bool list_all(struct gossip_node *node, struct peer *peer, const struct opening *opening,
+                     bool records_differ, struct list *list, struct wire_digest *digest)
 {
-    bool may_walk = walk_is_marked(digest->exchange);
     /* Then many authors may differ, as with a newcomer, and a list of some of them helps. */
     bool has_many = peer->is_crowded || records_differ;
     size_t room = LIST_ROOM;
@@ -234,7 +237,9 @@ static bool list_all(struct gossip_node *node, struct peer *peer, bool records_d
         list_records(node, peer, list->records, &digest->records);
         room -= digest->records.entries.size;
     }
-    if (goals_is_asked(digest->exchange, list->first)) {
+    if (opening->asks_for_list) {
+        memset(list->first, 0, sizeof(list->first));
+        memcpy(list->first, opening->first, sizeof(opening->first));
         peer->list_place = authors_place(&node->authors, list->first);
         if (peer->list_place == node->authors.count && peer->list_place > 0)
             peer->list_place--;
@@ -244,44 +249,45 @@ static bool list_all(struct gossip_node *node, struct peer *peer, bool records_d
             digest->authors.first = list->first;
         return !is_whole(&digest->authors);
     }
-    if (may_walk && !has_many)
+    if (opening->walks && !has_many)
         peer->list_place = 0;
     list_authors(node, peer, digest->exchange, room, list->authors, &digest->authors);
-    if (!may_walk || is_whole(&digest->authors))
+    if (!opening->walks || is_whole(&digest->authors))
         return false;
     digest->authors.present = has_many;
     peer->is_crowded = false; /* The walk finds out again. */
     return true;
 }
 
-static int answer(struct gossip_node *node, uint32_t number, const struct wire_digest *opening)
+static int answer(struct gossip_node *node, uint32_t number, const struct wire_digest *theirs,
+                  const struct opening *opening)
 {
     struct peer *peer = node->peers.items[number];
-    struct wire_digest digest = {.exchange = opening->exchange, .step = STEP_ANSWER};
+    struct wire_digest digest = {.exchange = theirs->exchange, .step = STEP_ANSWER};
     struct digest_roots own;
     struct list list;
     bool walks = false;
     int error;
 
-    roots(node, opening->exchange, &own);
-    error = note_step(node, peer, &own, opening);
+    roots(node, theirs->exchange, &own);
+    error = note_step(node, peer, &own, theirs);
     if (error < 0)
         return error;
     if (!is_settled(node, peer))
         node_wake(node);
     if (!peer->in_step) {
         walks =
-            list_all(node, peer,
-                     memcmp(own.records_root, opening->records_root, sizeof(own.records_root)) != 0,
+            list_all(node, peer, opening,
+                     memcmp(own.records_root, theirs->records_root, sizeof(own.records_root)) != 0,
                      &list, &digest);
         peer->answered = true;
-        memcpy(peer->answered_exchange, opening->exchange, GOSSIP_NONCE_SIZE);
+        memcpy(peer->answered_exchange, theirs->exchange, GOSSIP_NONCE_SIZE);
     }
     error = send_digest(node, number, &digest);
     if (error >= 0)
-        error = record_search_offer(node, peer, opening->exchange,
+        error = record_search_offer(node, peer, opening,
                                     digest.records.present && !is_whole(&digest.records));
-    return error < 0 || !walks ? error : walk_begin(node, number, opening->exchange);
+    return error < 0 || !walks ? error : walk_begin(node, number, theirs->exchange);
 }
 
 /* Whether the digest shows that its writer holds no event of ours that is missing here. The list
@@ -328,8 +334,9 @@ static void revisit(struct gossip_node *node)
         struct peer *peer =
             node->peers.items[peers_met_from(&node->peers, node->turns.next_peer, i)];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && peer->exchange == EXCHANGE_NONE &&
-            peer->revisits < REVISITS_MAX && !is_settled(node, peer)) {
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
+            continue;
+        if (peer->revisits < REVISITS_MAX && !is_settled(node, peer)) {
             peer->revisits++;
             peer_want_exchange(&node->peers, peer);
             return;
@@ -351,7 +358,7 @@ static void slow_down(struct gossip_node *node)
             revisit(node);
             return;
         }
-        alive += !liveness_leaves_to_gateway(node, node->peers.items[node->peers.met[i]]);
+        alive += !presence_leaves_to_gateway(node, node->peers.items[node->peers.met[i]]);
     }
     if (alive == 1)
         limit = KEEP_LEAST_MS;
@@ -365,8 +372,9 @@ static void want_later_records(struct gossip_node *node, const struct peer *peer
 {
     uint8_t *id = comparison->records + GOSSIP_ID_SIZE * comparison->record_count;
 
-    if (list->last == NULL || comparison->record_count < LACKED_IF_NEW ||
-        comparison->record_count == NEEDED_RECORDS_MAX || !pull_takes_long_range(node, peer))
+    if (list->last == NULL || comparison->record_count < LACKED_IF_NEW)
+        return;
+    if (comparison->record_count == NEEDED_RECORDS_MAX || !pull_claim_long_range(node, peer))
         return;
     memset(id, 0, GOSSIP_ID_SIZE);
     memcpy(id, list->last, RECORDS_FROM_SIZE);
@@ -382,11 +390,13 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
     int result;
 
     if (digest->step == STEP_OPEN) {
+        struct opening opening = opening_read(digest->exchange);
+
         if (digest->authors.present || digest->records.present)
             return GOSSIP_DATAGRAM_MALFORMED;
         peers_note_opening(&node->peers, peer, node->now_ms);
-        *ret_error = answer(node, number, digest);
-        readiness_note_opening(node, peer, digest->exchange);
+        *ret_error = answer(node, number, digest, &opening);
+        readiness_note_opening(node, peer, &opening);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (digest->step == STEP_ANSWER) {
@@ -466,8 +476,8 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
     if (*ret_error >= 0)
         *ret_error = flow_note_digest(node, peer, digest.step == STEP_OPEN, answers_last);
     if (*ret_error >= 0)
-        *ret_error = receipts_review(node, number,
-                                     digest.step == STEP_OPEN && !walk_is_marked(digest.exchange));
+        *ret_error = receipts_review(
+            node, number, digest.step == STEP_OPEN && !opening_read(digest.exchange).walks);
     if (*ret_error >= 0)
         *ret_error = door_review(node, number);
     if (*ret_error >= 0)

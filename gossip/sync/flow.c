@@ -6,6 +6,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/membership.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/serve.h"
@@ -219,11 +220,8 @@ static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)
 /* Asks for an ack. A peer that may be too old for that is asked only a few times. */
 static int ask(struct gossip_node *node, struct flow *flow)
 {
-    const struct holdings *holdings = &flow->peer->holdings;
-
     if (!flow->peer->acks &&
-        (flow->invitations == INVITATIONS_MAX ||
-         (holdings->version != 0 && holdings->version < GOSSIP_VERSION_NUMBER(0, 3, 0))))
+        (flow->invitations == INVITATIONS_MAX || !peer_can(flow->peer, CAN_ACK)))
         return GOSSIP_OK;
     flow->invitations += !flow->peer->acks;
     return send_ack(node, flow, true);
@@ -523,7 +521,7 @@ int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t requ
     return is_first ? send_ack(node, flow, false) : GOSSIP_OK; /* It learns that we repeat. */
 }
 
-bool flow_takes_push(struct gossip_node *node, struct peer *peer)
+bool flow_admit_push(struct gossip_node *node, struct peer *peer)
 {
     struct flow *flow = peer->flow;
     bool will_pull;
@@ -565,8 +563,8 @@ uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer
     if (gets || !sends)
         return gets ? until_ms : 0;
     /* Pushes put off probes, so these alone do not show that the peer is gone. */
-    return least(until_ms,
-                 peer->heard_ms + node->options.period_ms + 2 * peer->flow->congestion.peak_ms);
+    return least(until_ms, peer->presence.heard_ms + node->options.period_ms +
+                               2 * peer->flow->congestion.peak_ms);
 }
 
 /* The place of the first part that the peer still lacks. */
@@ -641,8 +639,8 @@ static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
             return GOSSIP_OK;
         }
         if (list->first == NULL) {
-            if (!flows_have_room(node) || !serve_may_answer(node) ||
-                !serve_may_read(node, flow->peer->number)) {
+            if (!flows_have_room(node) || !budget_may_answer(node) ||
+                !budget_may_read(node, flow->peer->number)) {
                 *due_ms = node->now_ms + ROOM_PAUSE_MS;
                 return GOSSIP_OK;
             }

@@ -94,7 +94,7 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
                    struct wire_bytes message);
 
 /* Whether to push to peer. If not, it will learn of the events by an exchange. */
-bool flow_takes_push(struct gossip_node *node, struct peer *peer);
+bool flow_admit_push(struct gossip_node *node, struct peer *peer);
 
 /* How many bytes one push may have because the link is short and is not known to lose any; else 0.
  * Lost pushes are not repeated. */

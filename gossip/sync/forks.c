@@ -7,8 +7,8 @@
 #include "gossip/base/bytes.h"
 #include "gossip/members/cuts.h"
 #include "gossip/history/witness.h"
+#include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/gap.h"
 #include "gossip/sync/receive.h"
 #include "gossip/sync/serve.h"
 
@@ -87,7 +87,7 @@ int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64
     inquiry = &node->inquiries.items[node->inquiries.count++];
     *inquiry = (struct inquiry){.author = number, .peer = peer, .high = seq};
     /* The peer has not answered so far, probably because its half of the proof is pruned. */
-    if (gap_state(node, node->peers.items[peer]) == GOSSIP_GAP_FORKED)
+    if (lacks_gap(node, node->peers.items[peer]) == GOSSIP_GAP_FORKED)
         inquiry->attempts = ATTEMPTS - 2;
     if (author->base != NULL)
         inquiry->low = author->stored.floor - 1;
@@ -294,9 +294,9 @@ enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer, struct
 
     if (!wire_decode_hashes_ask(&node->arena, message.data, message.size, &ask))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (!serve_may_answer(node) || !serve_may_read(node, peer))
+    if (!budget_may_answer(node) || !budget_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
-    serve_note_read(node, peer, HASHES_READ);
+    budget_note_read(node, peer, HASHES_READ);
     author = authors_get(&node->authors, ask.author);
     if (author == NULL || !ask.branch) {
         *ret_error = answer_hashes(node, peer, author, &ask);

@@ -2,7 +2,7 @@
  * Inquiries: a peer's chain of an author differs from ours. This node asks for hashes to find the
  * lowest dot at which the chains differ. Then it asks for the peer's half of a proof from that dot
  * on, and adds its own half. Hashes are claims and only lead the way; a proof needs the author's
- * seals.
+ * seals. publish/reissue.h explains the whole repair of a fork.
  */
 #ifndef GOSSIP_FORKS_H
 #define GOSSIP_FORKS_H

@@ -13,7 +13,9 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
+#include "gossip/publish/epoch.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
@@ -28,8 +30,6 @@ enum {
     /* The same, if some peer may still have the events. */
     LONG_GRACE_PERIODS = 8,
     RETRY_PERIODS_MAX = 300,
-    /* A fork that can be proven is proven within a few round trips. */
-    PROOF_PERIODS = 30,
     /* Then another giver has its turn. Each attempt that runs out of time doubles the time for that
      * giver, so a floor of any size arrives in the end. */
     TAKE_MS = 15 * 60 * 1000,
@@ -55,50 +55,6 @@ struct gap {
     struct roster roster; /* Empty unless the giver packs its items. */
 };
 
-int gap_tell(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
-             uint64_t seq)
-{
-    uint8_t message[GOSSIP_ID_SIZE + 8];
-
-    memcpy(message, author, GOSSIP_ID_SIZE);
-    put_fixed(message + GOSSIP_ID_SIZE, seq, 8);
-    return node_send(node, peer, MESSAGE_PRUNED, message, sizeof(message));
-}
-
-static enum gossip_gap lack_state(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct holdings *holdings = &peer->holdings;
-
-    if (floor_is_taking(&node->floor) && node->gap != NULL && node->gap->fetch.peer == peer->number)
-        return GOSSIP_GAP_TAKING;
-    if (holdings->gap.state == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
-        node->has_left ||
-        (holdings->gap.seq == 0
-             ? !holdings_differ_in_own(node, peer)
-             : !authors_lack(&node->authors, holdings->gap.author, holdings->gap.seq)))
-        return GOSSIP_GAP_NONE;
-    return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE
-                                                                : holdings->gap.state;
-}
-
-bool gap_suspects_fork(const struct gossip_node *node, const struct peer *peer)
-{
-    return peer->state == GOSSIP_PEER_ALIVE && holdings_differ(node, peer) &&
-           peer->holdings.differs_ms + node_periods(node, PROOF_PERIODS) <= node->now_ms;
-}
-
-enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer)
-{
-    enum gossip_gap state = lack_state(node, peer);
-
-    if (state == GOSSIP_GAP_WAITING && holdings_differ_in_own(node, peer))
-        return state;
-    if (state <= GOSSIP_GAP_WAITING && gap_suspects_fork(node, peer) &&
-        (node->floor.exists || (peer->holdings.flags & RECEIPT_HAS_FLOOR) != 0))
-        return GOSSIP_GAP_FORKED;
-    return state;
-}
-
 /* Returns 1, or 0 if there is a gap with this peer already. NOMEM. */
 static int open_gap(struct gossip_node *node, struct peer *peer, uint64_t seq)
 {
@@ -110,7 +66,7 @@ static int open_gap(struct gossip_node *node, struct peer *peer, uint64_t seq)
         return GOSSIP_ERR_NOMEM;
     if (node->gap->due_ms == UINT64_MAX)
         node->gap->due_ms = node->now_ms;
-    if (lack_state(node, peer) != GOSSIP_GAP_NONE)
+    if (lacks_noted_gap(node, peer) != GOSSIP_GAP_NONE)
         return 0;
     holdings->gap.seq = seq;
     holdings->gap.since_ms = node->now_ms;
@@ -141,8 +97,10 @@ int gap_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
 
-    if (MUSEUM(KEEP_BRANCH) || !gap_suspects_fork(node, peer) ||
-        !holdings_differ_in_own(node, peer) || (peer->holdings.flags & RECEIPT_HAS_FLOOR) == 0)
+    if (MUSEUM(KEEP_BRANCH) || !lacks_suspects_fork(node, peer))
+        return GOSSIP_OK;
+    /* Only the owner of a fork can mend it, and needs a floor for that only if peer has pruned. */
+    if (!holdings_differ_in_own(node, peer) || (peer->holdings.flags & RECEIPT_HAS_FLOOR) == 0)
         return GOSSIP_OK;
     return open_gap(node, peer, 0) < 0 ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
@@ -154,7 +112,7 @@ void gap_note_in_step(struct peer *peer)
 
 bool gap_trust(struct gossip_node *node, struct peer *peer)
 {
-    enum gossip_gap state = gap_state(node, peer);
+    enum gossip_gap state = lacks_gap(node, peer);
 
     if (state != GOSSIP_GAP_WAITING && state != GOSSIP_GAP_IGNORED)
         return state == GOSSIP_GAP_TAKING;
@@ -172,8 +130,9 @@ static bool have_all_pruned(const struct gossip_node *node)
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && lack_state(node, peer) == GOSSIP_GAP_NONE &&
-            (!peer->holdings.has_receipt || (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0))
+        if (peer->state != GOSSIP_PEER_ALIVE || lacks_noted_gap(node, peer) != GOSSIP_GAP_NONE)
+            continue;
+        if (!peer->holdings.has_receipt || (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0)
             return false;
     }
     return true;
@@ -282,20 +241,25 @@ static int settle(struct gossip_node *node, int error)
 {
     if (error >= 0)
         return GOSSIP_OK;
-    /* If we lack no event, only the fork is left to explain the gap. */
-    if (error == GOSSIP_ERR_EXISTS ||
-        (error == GOSSIP_ERR_PERMISSION &&
-         node->peers.items[node->gap->fetch.peer]->holdings.gap.seq == 0))
+    switch (error) {
+    case GOSSIP_ERR_EXISTS:
         give_up(node, GOSSIP_GAP_FORKED);
-    else if (error == GOSSIP_ERR_PERMISSION)
-        give_up(node, GOSSIP_GAP_IGNORED);
-    else
+        return GOSSIP_OK;
+    case GOSSIP_ERR_PERMISSION:
+        /* We may not take the floor. If we lack no event, the gap was opened for a fork, which
+         * stays. */
+        give_up(node,
+                node->floor.giver->holdings.gap.seq == 0 ? GOSSIP_GAP_FORKED : GOSSIP_GAP_IGNORED);
+        return GOSSIP_OK;
+    case GOSSIP_ERR_FORGED:
+    case GOSSIP_ERR_NOT_FOUND:
+    case GOSSIP_ERR_LIMIT:
         give_up(node, GOSSIP_GAP_WAITING);
-    return error == GOSSIP_ERR_EXISTS || error == GOSSIP_ERR_PERMISSION ||
-                   error == GOSSIP_ERR_FORGED || error == GOSSIP_ERR_NOT_FOUND ||
-                   error == GOSSIP_ERR_LIMIT
-               ? GOSSIP_OK
-               : error;
+        return GOSSIP_OK;
+    default:
+        give_up(node, GOSSIP_GAP_WAITING);
+        return error;
+    }
 }
 
 static void fetch_authors(struct gossip_node *node, struct gap *gap)
@@ -315,7 +279,7 @@ static int begin(struct gossip_node *node)
     gap->due_ms = UINT64_MAX;
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];
-        enum gossip_gap state = lack_state(node, peer);
+        enum gossip_gap state = lacks_noted_gap(node, peer);
 
         if (state == GOSSIP_GAP_NONE || state == GOSSIP_GAP_UNABLE)
             continue;
@@ -327,9 +291,9 @@ static int begin(struct gossip_node *node)
             continue;
         }
         receipts_need(node); /* They tell who is an observer. */
-        if (peer->holdings.gap.due_ms <= node->now_ms &&
-            peer->holdings.gap.since_ms + grace_ms <= node->now_ms &&
-            (chosen == NULL || peer->holdings.gap.due_ms < chosen->holdings.gap.due_ms))
+        if (node->now_ms < most(peer->holdings.gap.due_ms, peer->holdings.gap.since_ms + grace_ms))
+            continue;
+        if (chosen == NULL || peer->holdings.gap.due_ms < chosen->holdings.gap.due_ms)
             chosen = peer;
     }
     if (chosen == NULL || node->space.is_read_only || node->space.floor_ms > node->now_ms)
@@ -337,6 +301,7 @@ static int begin(struct gossip_node *node)
     gap->has_version = false;
     gap->screen = SCREEN_FIRST;
     gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.gap.overtime_ms;
+    node->floor.giver = chosen;
     fetch_start(node, chosen->number, &gap->fetch);
     fetch_authors(node, gap);
     /* Its flags say how it gives the floor, and whether a limit has forced that. */
@@ -344,7 +309,7 @@ static int begin(struct gossip_node *node)
 }
 
 /* Returns as why_take(). */
-static int is_allowed(struct gossip_node *node, struct gap *gap)
+static int judge_floor(struct gossip_node *node, struct gap *gap)
 {
     const struct peer *peer = node->peers.items[gap->fetch.peer];
 
@@ -357,7 +322,7 @@ static int is_allowed(struct gossip_node *node, struct gap *gap)
 static int screen_authors(struct gossip_node *node, struct gap *gap)
 {
     bool has_skipped = gap->screen == SCREEN_SKIPPING;
-    int result = gap->screen == SCREEN_PASSED ? 0 : is_allowed(node, gap);
+    int result = gap->screen == SCREEN_PASSED ? 0 : judge_floor(node, gap);
 
     if (gap->screen == SCREEN_PASSED || result < 0)
         return result;
@@ -370,7 +335,7 @@ static int screen_authors(struct gossip_node *node, struct gap *gap)
 
 static int accept_floor(struct gossip_node *node, struct gap *gap)
 {
-    int result = is_allowed(node, gap);
+    int result = judge_floor(node, gap);
 
     gap->take->shares_commits = true;
     if (result <= 0)
@@ -385,7 +350,7 @@ static int accept_floor(struct gossip_node *node, struct gap *gap)
     result = take_accept(node, gap->take);
     /* Our neighbours count on us for our own events, and these we can no longer give. */
     gap->take->is_forced |= gap->take->own.count > 0 && !gap->take->has_other_branch;
-    return result <= 0 ? result : amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
+    return result <= 0 ? result : epoch_note_evidence(node, GOSSIP_EVIDENCE_EVENTS);
 }
 
 /* Whether a page is of the same floor as the ones before. */
@@ -447,6 +412,14 @@ static int read_item(struct gossip_node *node, struct gap *gap, const struct pag
     return error < 0 ? error : fetch_charge(node, &gap->fetch, item);
 }
 
+/* The kind of page that must follow the last page of a kind; 0: the floor is complete. */
+static enum query_kind kind_after(enum query_kind kind)
+{
+    if (kind == QUERY_AUTHORS)
+        return QUERY_KEPT;
+    return kind == QUERY_LINKS ? QUERY_BARE : 0;
+}
+
 static int read_page(struct gossip_node *node, struct gap *gap)
 {
     struct reader page = {gap->fetch.bytes, gap->fetch.size, 0, false};
@@ -482,10 +455,7 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     if (page.failed || (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, &next)))
         return GOSSIP_ERR_FORGED;
     /* Only the last page of a kind is short, so a peer cannot hold us up with empty ones. */
-    if (next.kind == kind ? size < PAGE_ENOUGH
-                          : next.kind != (kind == QUERY_AUTHORS ? QUERY_KEPT
-                                          : kind == QUERY_LINKS ? QUERY_BARE
-                                                                : 0))
+    if (next.kind == kind ? size < PAGE_ENOUGH : next.kind != kind_after(kind))
         return GOSSIP_ERR_FORGED;
     /* A floor that we need stays packed, and costs only the work to check it. */
     if (kind == QUERY_AUTHORS && gap->screen == SCREEN_PASSED)
@@ -640,6 +610,7 @@ void gap_check(const struct gossip_node *node, const struct sample *sample)
     if (take != NULL && take->state != TAKE_AUTHORS)
         stage = take->state <= TAKE_KEPT ? FLOOR_FILLING : FLOOR_TURNING;
     assert(node->floor.stage == stage);
+    assert(take == NULL || node->floor.giver->number == gap->fetch.peer);
     assert(stage == FLOOR_RESTING || gap->reason != REASON_NONE);
     assert(gap == NULL ||
            (gap->fetch.state != FETCH_IDLE) == (take != NULL && stage != FLOOR_TURNING));

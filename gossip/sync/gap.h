@@ -9,11 +9,8 @@
 #include "gossip/base/bytes.h"
 #include "gossip/state/state.h"
 
-/* Tells peer that we have pruned this event, which it has asked for. NOMEM. */
-int gap_tell(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
-             uint64_t seq);
-
-/* A peer tells us so; or sends a chunk of a page. */
+/* These handle a peer's message that it has pruned an event that we asked for, and a chunk of a
+ * page of its floor. */
 enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t peer, struct reader message,
                                 int *ret_error);
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
@@ -28,13 +25,6 @@ void gap_note_in_step(struct peer *peer);
 
 /* Lets the node take the floor of this peer. False if there is no gap that this would close. */
 bool gap_trust(struct gossip_node *node, struct peer *peer);
-
-/* Whether peer has held other events than ours for longer than a proof takes. */
-bool gap_suspects_fork(const struct gossip_node *node, const struct peer *peer);
-
-/* Whether we lack events that peer has pruned, and what we do about it; or whether a fork below a
- * floor keeps us apart. */
-enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer);
 
 int gap_time(struct gossip_node *node);
 uint64_t gap_deadline(const struct gossip_node *node);

@@ -7,11 +7,6 @@
 #include "gossip/base/least.h"
 #include "gossip/state/digest.h"
 
-/* In the nonce of an exchange: 4 random bytes, the beginning of an id, this word, and the mark of
- * walks. */
-enum { FIRST_OFFSET = 4, FIRST_SIZE = 4, WORD_OFFSET = 8 };
-static const uint8_t word[] = {'l', 'i', 's', 't'};
-
 static void want_exchange(struct gossip_node *node, struct peer *peer)
 {
     if (peer->state != GOSSIP_PEER_ALIVE)
@@ -43,7 +38,7 @@ static void reach(struct gossip_node *node, struct goal *goal, uint64_t mark)
 }
 
 /* A peer that has started again may have lost what it had shown. */
-static void review(struct gossip_node *node, struct peer *peer)
+void goals_review(struct gossip_node *node, struct peer *peer)
 {
     struct goal *goal = &peer->goal;
 
@@ -56,24 +51,29 @@ static void review(struct gossip_node *node, struct peer *peer)
         reach(node, goal, goal->mark);
 }
 
-bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark)
+/* Whether only another exchange with peer can bring us closer to the goal for mark. */
+static bool needs_exchange(const struct gossip_node *node, const struct peer *peer, uint64_t mark)
 {
     const struct goal *goal = &peer->goal;
 
-    node->goals.are_wanted = true;
-    review(node, peer);
-    if (goal->reached < mark && (goal->mark == 0 || !goal->is_listed) && peer->has_boot &&
-        peer->exchange == EXCHANGE_NONE &&
-        (peer->rings->marks[(peer->asked_next - 1) % EXCHANGES_KEPT] < mark ||
-         node->now_ms - peer->asked_ms >= node->options.period_ms))
-        want_exchange(node, peer);
-    return goal->reached >= mark;
+    if (goal->reached >= mark)
+        return false;
+    if (goal->mark != 0 && goal->is_listed)
+        return false; /* We know what is missing, and pulls will bring it. */
+    if (!peer->has_boot || peer->exchange != EXCHANGE_NONE)
+        return false;
+    /* Ask at once for a new mark, and after that once a period. */
+    return peer->rings->marks[(peer->asked_next - 1) % EXCHANGES_KEPT] < mark ||
+           node->now_ms - peer->asked_ms >= node->options.period_ms;
 }
 
-bool goals_has_start(struct gossip_node *node, struct peer *peer)
+bool goals_pursue(struct gossip_node *node, struct peer *peer, uint64_t mark)
 {
-    review(node, peer);
-    return peer->goal.reached > 0;
+    node->goals.are_wanted = true;
+    goals_review(node, peer);
+    if (needs_exchange(node, peer, mark))
+        want_exchange(node, peer);
+    return peer->goal.reached >= mark;
 }
 
 void goals_ask_again(struct gossip_node *node, struct peer *peer)
@@ -84,23 +84,15 @@ void goals_ask_again(struct gossip_node *node, struct peer *peer)
     want_exchange(node, peer);
 }
 
-void goals_ask(const struct gossip_node *node, struct peer *peer,
-               uint8_t exchange[GOSSIP_NONCE_SIZE])
+void goals_ask(const struct gossip_node *node, struct peer *peer, struct opening *opening)
 {
     struct goal *goal = &peer->goal;
 
     peer->rings->marks[(peer->asked_next - 1) % EXCHANGES_KEPT] = 1 + node->lasting.marks;
     if (!node->goals.are_wanted || goal->mark == 0 || goal->is_listed)
         return;
-    memcpy(exchange + FIRST_OFFSET, goal->listed, FIRST_SIZE);
-    memcpy(exchange + WORD_OFFSET, word, sizeof(word));
-}
-
-bool goals_is_asked(const uint8_t exchange[GOSSIP_NONCE_SIZE], uint8_t ret_first[GOSSIP_ID_SIZE])
-{
-    memset(ret_first, 0, GOSSIP_ID_SIZE);
-    memcpy(ret_first, exchange + FIRST_OFFSET, FIRST_SIZE);
-    return memcmp(exchange + WORD_OFFSET, word, sizeof(word)) == 0;
+    opening->asks_for_list = true;
+    memcpy(opening->first, goal->listed, sizeof(opening->first));
 }
 
 static int add_missing(const struct gossip_node *node, struct goal *goal,
@@ -124,6 +116,18 @@ static int add_missing(const struct gossip_node *node, struct goal *goal,
     return GOSSIP_OK;
 }
 
+/* Whether a list of authors continues the lists that the goal was built from. */
+static bool extends_goal(const struct goal *goal, const struct wire_list *authors)
+{
+    if (goal->is_listed || !authors->present)
+        return false;
+    if (goal->count > GOSSIP_CONTEXT_ENTRIES_MAX)
+        return false; /* A lying peer could list authors without end, and fill our memory. */
+    if (authors->first != NULL && memcmp(authors->first, goal->listed, GOSSIP_ID_SIZE) > 0)
+        return false; /* We would miss the authors between the last list and this one. */
+    return authors->last == NULL || memcmp(authors->last, goal->listed, GOSSIP_ID_SIZE) > 0;
+}
+
 int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
                       const struct wire_list *authors)
 {
@@ -132,7 +136,7 @@ int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
     int error;
 
     goal->answered = most(goal->answered, mark);
-    review(node, peer);
+    goals_review(node, peer);
     if (goal->reached >= mark || goal->mark > mark)
         return GOSSIP_OK;
     if (peer->in_step) {
@@ -145,10 +149,7 @@ int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
         goal->is_listed = false;
         memset(goal->listed, 0, GOSSIP_ID_SIZE);
     }
-    /* A peer can list authors without end; no context has more than so many. */
-    if (goal->is_listed || !authors->present || goal->count > GOSSIP_CONTEXT_ENTRIES_MAX ||
-        (authors->first != NULL && memcmp(authors->first, goal->listed, GOSSIP_ID_SIZE) > 0) ||
-        (authors->last != NULL && memcmp(authors->last, goal->listed, GOSSIP_ID_SIZE) <= 0))
+    if (!extends_goal(goal, authors))
         return GOSSIP_OK;
     error = add_missing(node, goal, authors);
     if (error < 0)
@@ -158,7 +159,7 @@ int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
         memcpy(goal->listed, authors->last, GOSSIP_ID_SIZE);
     if (!goal->is_listed && node->goals.are_wanted)
         want_exchange(node, peer);
-    review(node, peer);
+    goals_review(node, peer);
     return GOSSIP_OK;
 }
 

@@ -12,20 +12,17 @@
 uint64_t goals_mark(struct gossip_node *node);
 
 /* Whether the node has all that peer had at mark. If more exchanges are needed, wants one. */
-bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark);
+bool goals_pursue(struct gossip_node *node, struct peer *peer, uint64_t mark);
 
-/* The same for the start of the node, but wants no exchange. */
-bool goals_has_start(struct gossip_node *node, struct peer *peer);
+/* Strikes the events that have arrived off the goal for peer. If none is left, the goal is reached:
+ * peer->goal.reached grows, and the budgets learn that the node has caught up. */
+void goals_review(struct gossip_node *node, struct peer *peer);
 
 /* Forgets what peer has listed, and asks it again. */
 void goals_ask_again(struct gossip_node *node, struct peer *peer);
 
 /* An exchange begins. It may ask peer to list its authors from some id on. */
-void goals_ask(const struct gossip_node *node, struct peer *peer,
-               uint8_t exchange[GOSSIP_NONCE_SIZE]);
-
-/* Whether an exchange asks that, and from where on. */
-bool goals_is_asked(const uint8_t exchange[GOSSIP_NONCE_SIZE], uint8_t ret_first[GOSSIP_ID_SIZE]);
+void goals_ask(const struct gossip_node *node, struct peer *peer, struct opening *opening);
 
 /* Takes the answer to the exchange at this place in the ring, whose list has been read once. NOMEM.
  */

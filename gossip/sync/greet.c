@@ -13,6 +13,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/former.h"
 #include "gossip/members/members.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -21,6 +22,7 @@
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/records_first.h"
+#include "gossip/sync/spread.h"
 
 enum {
     /* How long we wait for a late welcome from an address that we only heard of. */
@@ -347,22 +349,6 @@ static int note_greeting(struct peer *peer, enum datagram_kind kind,
     return GOSSIP_OK;
 }
 
-int greet_try(struct gossip_node *node, const struct gossip_address *address, bool now)
-{
-    int error = addresses_try(node, NO_PEER, address);
-    struct target *target;
-
-    if (error < 0)
-        return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
-    target = targets_find(&node->peers, address);
-    target_allow_one(&node->peers, target, node->now_ms + node->options.period_ms);
-    if (now && (target->sent == 0 ||
-                node->now_ms - target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms >=
-                    node->options.period_ms))
-        target->due_ms = node->now_ms;
-    return GOSSIP_OK;
-}
-
 int greet_answer_double(struct gossip_node *node, const struct gossip_address *address,
                         const struct wire_hello *hello, uint64_t claim)
 {
@@ -437,7 +423,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
     /* We lack the key that has certified the sender. Only our own hello gets us an update. */
     if (verdict == GOSSIP_DATAGRAM_NO_ROOM && *ret_error >= 0 && !node->space.is_read_only &&
         node->keyring.missed_generation > keyring_generation(&node->keyring))
-        *ret_error = greet_try(node, &datagram->address, true);
+        *ret_error = addresses_try_unknown(node, &datagram->address, true);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     if (peer_make_rings(node->peers.items[peer]) < 0)
@@ -679,7 +665,7 @@ static bool is_worth_waking(const struct gossip_node *node, const struct target 
     return (target->configured || target->kept) && !target->is_self &&
            !target_rests(&node->peers, target) &&
            target->due_ms > node->now_ms + node_periods(node, WAKE_PERIODS) &&
-           (peer == NULL || (peer->end == NULL && !suspicion_is_indirect(node, peer) &&
+           (peer == NULL || (peer->end == NULL && !presence_is_indirect(node, peer) &&
                              absent_at(node, target) == NULL));
 }
 
@@ -745,13 +731,6 @@ static int call_targets(struct gossip_node *node)
 void greet_start(struct gossip_node *node)
 {
     random_bytes(&node->random, node->greeter.token_key, sizeof(node->greeter.token_key));
-    greet_seek(node, 2);
-}
-
-void greet_seek(struct gossip_node *node, unsigned periods)
-{
-    node->greeter.addresses_interval_ms = node_periods(node, periods);
-    node->greeter.addresses_ms = node->now_ms + node->greeter.addresses_interval_ms;
 }
 
 int greet_time(struct gossip_node *node)
@@ -768,11 +747,8 @@ int greet_time(struct gossip_node *node)
         if (error < 0)
             return error;
     }
-    if (node->greeter.addresses_ms <= node->now_ms) {
-        node->greeter.addresses_ms =
-            node->now_ms + pace_jitter(node, node->greeter.addresses_interval_ms);
-        if (node->greeter.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
-            node->greeter.addresses_interval_ms *= 2;
+    if (node->pace.addresses_ms <= node->now_ms) {
+        pace_note_seeking(node);
         return addresses_ask(node);
     }
     return GOSSIP_OK;
@@ -780,7 +756,7 @@ int greet_time(struct gossip_node *node)
 
 uint64_t greet_deadline(const struct gossip_node *node)
 {
-    uint64_t due_ms = least(node->greeter.addresses_ms, node->peers.target_due_ms);
+    uint64_t due_ms = least(node->pace.addresses_ms, node->peers.target_due_ms);
 
     return node->greeter.calls > 0 ? least(due_ms, node->greeter.call_ms) : due_ms;
 }

@@ -13,10 +13,6 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
 int greet_proven(struct gossip_node *node, uint32_t peer, const struct gossip_address *address,
                  uint64_t boot_id, uint64_t counter);
 
-/* Something has come from an address, and we do not know which peer is there. Sends a hello there
- * now or within a period, at most one a period. NOMEM. */
-int greet_try(struct gossip_node *node, const struct gossip_address *address, bool now);
-
 /* Answers the hello of a process with our own key. NOMEM. */
 int greet_answer_double(struct gossip_node *node, const struct gossip_address *address,
                         const struct wire_hello *hello, uint64_t claim);
@@ -28,9 +24,6 @@ bool greet_token_fits(struct gossip_node *node, uint32_t peer, const struct goss
                       uint64_t boot_id, const uint8_t *token);
 
 void greet_start(struct gossip_node *node);
-
-/* Asks a peer where missing ones are, in so many periods and then ever more rarely. */
-void greet_seek(struct gossip_node *node, unsigned periods);
 
 int greet_time(struct gossip_node *node);
 uint64_t greet_deadline(const struct gossip_node *node);

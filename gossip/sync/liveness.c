@@ -2,22 +2,18 @@
 
 #include "gossip/history/coverage.h"
 #include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
-#include "gossip/sync/greet.h"
+#include "gossip/sync/relay.h"
 #include "gossip/sync/reports.h"
 
 enum {
-    /* At 5 % loss each way one exchange in ten stays unanswered by chance; three in a row, one in a
-     * thousand. */
-    MISSED_TO_SILENCE = 3,
     /* Where every third fails, three in a row are common. */
     MISSED_IF_HARD_TO_HEAR = 6,
     /* Another peer has missed it as well. */
     MISSED_IF_HEARD_OF = 2,
     LOOKED_AROUND = 8, /* Peers that are asked when another has fallen silent. */
-    /* So much doubt allows one more miss. Each answer takes one away. */
-    DOUBT_OF_MISS = 16,
     /* At 30 % loss half of all exchanges fail; 16 in a row, one in 50,000. */
     EXTRA_MISSES_MAX = 13,
     /* A silent peer that is back within so many periods was there all the time. */
@@ -31,19 +27,6 @@ enum {
     TURN_MS = 20000,
 };
 
-unsigned liveness_extra_tries(const struct gossip_node *node)
-{
-    return node->peers.hearing.doubt / DOUBT_OF_MISS;
-}
-
-bool liveness_leaves_to_gateway(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct peer *gateway = node->peers.items[node->peers.hearing.gateway];
-
-    return node->now_ms < node->peers.hearing.gateway_ms && peer != gateway && gateway->in_step &&
-           !gateway->has_left && spread_hears(&gateway->spread, peer->certificate.node);
-}
-
 /* Only peers that answer in the end make us patient, so a death or a split does not. */
 void liveness_note_answer(struct gossip_node *node, struct peer *peer)
 {
@@ -51,19 +34,9 @@ void liveness_note_answer(struct gossip_node *node, struct peer *peer)
 
     hearing->doubt -= hearing->doubt > 0;
     hearing->doubt = (unsigned)most(
-        hearing->doubt, DOUBT_OF_MISS * least(2 * (uint64_t)peer->unanswered, EXTRA_MISSES_MAX));
-    peer->unanswered = 0;
-}
-
-uint32_t liveness_find_join(const struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.target_count; i++) {
-        const struct target *target = &node->peers.targets[i];
-
-        if (target->configured && target_rests(&node->peers, target))
-            return target->peer;
-    }
-    return NO_PEER;
+        hearing->doubt,
+        DOUBT_OF_MISS * least(2 * (uint64_t)peer->presence.unanswered, EXTRA_MISSES_MAX));
+    peer_forget_unanswered(peer);
 }
 
 static void note_lapse(struct gossip_node *node, const struct peer *peer)
@@ -75,8 +48,8 @@ static void note_lapse(struct gossip_node *node, const struct peer *peer)
     hearing->lapses += hearing->lapses == 0 || hearing->lapsed != peer->number;
     hearing->lapsed = peer->number;
     hearing->lapsed_ms = node->now_ms;
-    if (hearing->lapses >= LAPSES_OF_NAT && liveness_find_join(node) != NO_PEER) {
-        hearing->gateway = liveness_find_join(node);
+    if (hearing->lapses >= LAPSES_OF_NAT && presence_find_join(node) != NO_PEER) {
+        hearing->gateway = presence_find_join(node);
         hearing->gateway_ms = node->now_ms + GATEWAY_MS;
     }
 }
@@ -86,30 +59,30 @@ void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t se
     struct peer *peer = seeker == NO_PEER ? NULL : node->peers.items[seeker];
 
     if (peer == NULL || peer->state != GOSSIP_PEER_ALIVE ||
-        node->now_ms - peer->heard_ms < KEEP_LEAST_MS)
+        node->now_ms - peer->presence.heard_ms < KEEP_LEAST_MS)
         return;
     peer_want_exchange(&node->peers, peer);
     if (coverage_is_limited(node->peers.items[teller]))
         return;
     note_lapse(node, peer);
     /* A peer that does not leave us to a gateway would lose us again and again. */
-    if (peer->has_sought) {
-        peer->quiet_ms = node->now_ms - peer->heard_ms;
+    if (peer->presence.has_sought) {
+        peer->presence.quiet_ms = node->now_ms - peer->presence.heard_ms;
         peers_note_firewall(&node->peers, peer);
     }
-    peer->has_sought = true;
+    peer->presence.has_sought = true;
 }
 
 void liveness_note_met(struct gossip_node *node, struct peer *peer)
 {
-    if (suspicion_is_indirect(node, peer)) {
+    if (presence_is_indirect(node, peer)) {
         node->peers.hearing.found_ms = node->now_ms;
-        if (peer->unanswered > 0 && peer->quiet_ms >= KEEP_LEAST_MS)
+        if (peer->presence.unanswered > 0 && peer->presence.quiet_ms >= KEEP_LEAST_MS)
             note_lapse(node, peer);
     }
     if (peer->state == GOSSIP_PEER_SILENT &&
-        node->now_ms - peer->silent_ms > node_periods(node, BACK_PERIODS))
-        peer->unanswered = 0;
+        node->now_ms - peer->presence.silent_ms > node_periods(node, BACK_PERIODS))
+        peer_forget_unanswered(peer);
 }
 
 bool liveness_spares_hello(const struct gossip_node *node, const struct target *target)
@@ -118,11 +91,12 @@ bool liveness_spares_hello(const struct gossip_node *node, const struct target *
     uint64_t sent_ms = target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms;
     uint64_t others = 0;
 
-    if (peer == NULL || !target->kept || target->configured || target->urgent ||
-        !suspicion_is_indirect(node, peer))
+    if (!target->kept || target->configured || target->urgent)
+        return false; /* We save only on the endless hellos to a lost member's last address. */
+    if (peer == NULL || !presence_is_indirect(node, peer))
         return false;
     for (size_t i = 0; i < node->peers.count; i++)
-        others += i != peer->number && suspicion_is_indirect(node, node->peers.items[i]);
+        others += i != peer->number && presence_is_indirect(node, node->peers.items[i]);
     /* When one of them is found, the ways to the others may be mended too. */
     return target->tries >= EAGER_HELLOS && sent_ms > node->peers.hearing.found_ms &&
            node->now_ms < sent_ms + others * TURN_MS;
@@ -132,12 +106,7 @@ bool liveness_spares_hello(const struct gossip_node *node, const struct target *
  * more missed answers tell little, about this peer and about others. */
 static bool is_hard_to_hear(const struct peer *peer)
 {
-    return peer->answers * 4 < (peer->exchanges - peer->missed) * 3;
-}
-
-bool liveness_is_unheard(const struct gossip_node *node, const struct peer *peer)
-{
-    return peer->heard_ms + node_periods(node, MISSED_TO_SILENCE) < node->now_ms;
+    return peer->answers * 4 < (peer->exchanges - peer->presence.missed) * 3;
 }
 
 /* A broken link or switch often takes several peers at once. So when one falls silent, the node
@@ -152,8 +121,9 @@ static void look_around(struct gossip_node *node, const struct peer *lost)
     for (size_t i = 0; i < node->peers.count && count < LOOKED_AROUND; i++) {
         struct peer *peer = node->peers.items[(start + i) % node->peers.count];
 
-        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
-            !liveness_is_unheard(node, peer) || liveness_leaves_to_gateway(node, peer))
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
+            continue;
+        if (!presence_is_quiet(node, peer) || presence_leaves_to_gateway(node, peer))
             continue;
         peer_want_exchange(&node->peers, peer);
         count++;
@@ -167,14 +137,14 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     int error;
 
     peer_note_lost(peer, GOSSIP_PEER_SILENT);
-    peer->silent_ms = node->now_ms;
+    peer->presence.silent_ms = node->now_ms;
     node_hearing_changed(node);
     reports_note_loss(node);
     look_around(node, peer);
     targets_stir(&node->peers);
     flow_reset(node, peer);
     path_doubt(&peer->path);
-    greet_seek(node, 1); /* Other nodes may know where the peer is now. */
+    pace_seek_addresses(node, 1); /* Other nodes may know where the peer is now. */
     targets_make_room(&node->peers);
     error = targets_add(&node->peers, &peer->address, number, node->now_ms, node->options.period_ms,
                         &target);
@@ -195,17 +165,18 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
 /* How many exchanges in a row a peer may leave without an answer before we call it silent. */
 static unsigned misses_allowed(const struct gossip_node *node, const struct peer *peer)
 {
-    if (peer->suspicion == SUSPICION_HEARD_OF)
-        return MISSED_IF_HEARD_OF + liveness_extra_tries(node);
+    if (peer->presence.suspicion == SUSPICION_HEARD_OF)
+        return MISSED_IF_HEARD_OF + presence_extra_tries(node);
     return (unsigned)most(is_hard_to_hear(peer) ? MISSED_IF_HARD_TO_HEAR : 0,
-                          MISSED_TO_SILENCE + liveness_extra_tries(node));
+                          MISSED_TO_SILENCE + presence_extra_tries(node));
 }
 
 uint64_t liveness_patience(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t patience = peer_patience(peer);
 
-    if (peer->suspicion == SUSPICION_HEARD_OF && peer->answers > 0 && !is_hard_to_hear(peer))
+    if (peer->presence.suspicion == SUSPICION_HEARD_OF && peer->answers > 0 &&
+        !is_hard_to_hear(peer))
         return patience;
     /* The round trip to this peer was not measured yet. */
     return patience > node->options.period_ms && peer->answers > 0 ? patience
@@ -222,16 +193,17 @@ int liveness_review(struct gossip_node *node, uint32_t number)
     peer_end_exchange(peer);
     if (flow_busy_until(node, peer) > node->now_ms)
         return GOSSIP_OK; /* The peer is there, and the exchange waits in a queue. */
-    if (peer->missed++ == 0) {
-        peer->quiet_ms = peer->heard_ms < peer->asked_ms ? peer->asked_ms - peer->heard_ms : 0;
+    peer_note_missed(peer);
+    if (peer->presence.missed == 1) {
+        peer->presence.quiet_ms =
+            peer->presence.heard_ms < peer->asked_ms ? peer->asked_ms - peer->presence.heard_ms : 0;
         relay_missed(node, number);
     }
-    peer->unanswered = (uint8_t)least(peer->unanswered + 1U, UINT8_MAX);
     peer->in_step = false;
-    if (peer->missed >= misses_allowed(node, peer))
+    if (peer->presence.missed >= misses_allowed(node, peer))
         return fall_silent(node, number);
     peer_want_exchange(&node->peers, peer);
-    if (peer->missed + 1 == misses_allowed(node, peer))
+    if (peer->presence.missed + 1 == misses_allowed(node, peer))
         suspicion_begin(node, peer);
     return GOSSIP_OK;
 }

@@ -14,25 +14,10 @@ int liveness_review(struct gossip_node *node, uint32_t peer);
  * long. Shorter if other nodes have trouble to hear the peer. */
 uint64_t liveness_patience(const struct gossip_node *node, const struct peer *peer);
 
-/* Whether nothing has come from peer for so long that it may be gone. */
-bool liveness_is_unheard(const struct gossip_node *node, const struct peer *peer);
-
 /* Call these when peer has answered an exchange; and when its address is proven, before it counts
  * as alive. */
 void liveness_note_answer(struct gossip_node *node, struct peer *peer);
 void liveness_note_met(struct gossip_node *node, struct peer *peer);
-
-/* How many more tries than usual a question needs, by the answers that this node has missed lately
- * (Lifeguard: Dadgar, Phillips and Currey, 2018). */
-unsigned liveness_extra_tries(const struct gossip_node *node);
-
-/* The first alive peer that this node was told to join, or NO_PEER. All can usually reach it. */
-uint32_t liveness_find_join(const struct gossip_node *node);
-
-/* NATs forget unused ways, and it costs much to keep them all open or to open them again and again.
- * So a node that has noticed NATs leans on a gateway. Whether that makes routine exchanges with
- * peer needless. */
-bool liveness_leaves_to_gateway(const struct gossip_node *node, const struct peer *peer);
 
 /* Whether to leave out a hello that is due, because other nodes hear the member there. */
 bool liveness_spares_hello(const struct gossip_node *node, const struct target *target);

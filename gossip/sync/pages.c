@@ -9,10 +9,10 @@
 #include "gossip/history/departure.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/holdings.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
-#include "gossip/sync/serve.h"
 
 enum {
     WINDOW_MAX = 64,       /* The bits of a request. */
@@ -266,9 +266,9 @@ static int write_page(struct gossip_node *node, const struct query *query,
         error = give_packed_page(node, query, page, &read);
     else
         error = give_page(node, query, page);
-    serve_note_read(node, offered->peer,
-                    (read > page->size ? read : page->size) +
-                        (is_of_floor ? FLOOR_PAGE_COST : VALUES_PAGE_COST));
+    budget_note_read(node, offered->peer,
+                     (read > page->size ? read : page->size) +
+                         (is_of_floor ? FLOOR_PAGE_COST : VALUES_PAGE_COST));
     if (error < 0 || page->size > PAGE_MAX) {
         page->size = 0;
         return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
@@ -290,7 +290,7 @@ static int send_chunk(struct gossip_node *node, const struct offered_page *offer
     write_fixed(&message, chunk, 2);
     write_bytes(&message, offered->page.data + chunk * PAGE_CHUNK,
                 chunk_size(offered->page.size, chunk));
-    serve_note_read(node, offered->peer, message.size);
+    budget_note_read(node, offered->peer, message.size);
     return flow_add_chunk(node, node->peers.items[offered->peer], offered->request + chunk,
                           (struct wire_bytes){bytes, message.size});
 }
@@ -302,7 +302,7 @@ static int would_copy_again(struct gossip_node *node, struct peer *peer)
     struct issued issued = {0};
     int error;
 
-    if (!holdings_is_before_0_4(peer))
+    if (peer_can(peer, CAN_MEND_PRUNED_FORKS))
         return 0;
     if (!peer->holdings.misreads_floor && node->authors.cut != NULL) {
         error = issued_find_kept(node, peer->certificate.key, &issued);
@@ -343,7 +343,7 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
         return GOSSIP_DATAGRAM_MALFORMED;
     if (!may_ask(node, node->peers.items[peer], &query))
         return GOSSIP_DATAGRAM_REFUSED;
-    if (!serve_may_answer(node) || !serve_may_read(node, peer))
+    if (!budget_may_answer(node) || !budget_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     if (node->pages == NULL)
         node->pages = calloc(OFFERED_MAX, sizeof(*node->pages));

@@ -6,6 +6,7 @@
 #include "gossip/floors/proving.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/originals.h"
+#include "gossip/state/abilities.h"
 
 /* A later event of the branch may have replaced a put, so copies wait for the end. But a slow peer
  * must not hold them back for long. */
@@ -19,7 +20,7 @@ static bool is_sought(const struct gossip_node *node, const struct author *autho
 
 bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer)
 {
-    if (node->has_left || holdings_is_before_0_4(peer))
+    if (node->has_left || !peer_can(peer, CAN_MEND_PRUNED_FORKS))
         return false;
     for (const struct author *author = node->authors.cut; author != NULL;
          author = author->next_cut) {

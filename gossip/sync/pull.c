@@ -15,8 +15,8 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
-#include "gossip/sync/gap.h"
 #include "gossip/sync/records_first.h"
+#include "gossip/sync/spread.h"
 
 enum {
     /* A pull ends after this many times our patience, whatever still comes. Only the end of a run
@@ -182,7 +182,7 @@ static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
 {
     return (author->blocked ||
             (author->disagreed && peer->pull.refused_at == peer->holdings.revision + 1)) &&
-           gap_state(node, peer) == GOSSIP_GAP_FORKED && !MUSEUM(ASK_AGAIN);
+           lacks_gap(node, peer) == GOSSIP_GAP_FORKED && !MUSEUM(ASK_AGAIN);
 }
 
 int pull_begin(struct gossip_node *node, uint32_t number, const struct need *needs, size_t count,
@@ -289,7 +289,7 @@ void pull_note_progress(struct gossip_node *node)
     node->pulls.pulled_ms = node->now_ms;
 }
 
-bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer)
+bool pull_claim_long_range(struct gossip_node *node, const struct peer *peer)
 {
     if (peer->pull.open || node->pulls.records_from_ms > node->now_ms)
         return false;
@@ -361,7 +361,7 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     if (!may_help && is_spoiled(node, &peer->pull))
         return GOSSIP_OK;
     /* A peer that has pruned what we lack would answer the next pull with nothing, too. */
-    if (peer->pull.again && (peer->pull.brought || gap_state(node, peer) == GOSSIP_GAP_NONE))
+    if (peer->pull.again && (peer->pull.brought || lacks_gap(node, peer) == GOSSIP_GAP_NONE))
         peer_want_exchange(&node->peers, peer);
     widen(peer);
     if (!peer->pull.brought)
@@ -612,7 +612,7 @@ static uint64_t repair_delay(struct gossip_node *node)
 static bool is_gone(const struct gossip_node *node, const struct peer *peer)
 {
     return (peer->end != NULL || absence_is_over_limit(node, peer)) &&
-           node->now_ms - peer->heard_ms >= 2 * (uint64_t)REPAIR_MAX_MS;
+           node->now_ms - peer->presence.heard_ms >= 2 * (uint64_t)REPAIR_MAX_MS;
 }
 
 /* A peer that is out or absent brings nothing more, so what it has left here could wait for ever.

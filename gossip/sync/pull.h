@@ -32,7 +32,7 @@ void pull_note_progress(struct gossip_node *node);
 void pull_plan_repair(struct gossip_node *node);
 /* Whether the next pull from peer may ask for a long range of records. If so, no other may for a
  * while. */
-bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer);
+bool pull_claim_long_range(struct gossip_node *node, const struct peer *peer);
 
 int pull_time(struct gossip_node *node);
 uint64_t pull_deadline(const struct gossip_node *node);

@@ -1,37 +1,36 @@
 #include "gossip/sync/readiness.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "gossip/base/least.h"
 #include "gossip/history/coverage.h"
-#include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/gap.h"
 #include "gossip/sync/goals.h"
 
-/* The word stands in the nonce of an exchange. A number of hops may replace its last letter. */
-enum { EARLY_MS = 3000, PATIENCE_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
-enum { HOPS_OFFSET = WORD_OFFSET + WORD_SIZE - 1, HOPS_MAX = 16 };
+enum { EARLY_MS = 3000, PATIENCE_MS = 60000 };
 
 static const char name[] = "stage";
 static const char founder_name[] = "founder";
-static const char *const words[] = {
-    [FILL_NEW] = "anew", [FILL_BEGUN] = "fill", [FILL_NEVER] = "none"};
 
-/* Busy nodes are seldom in step. */
+/* Whether we have all that an alive peer has, apart from its newest events. Under steady writes two
+ * nodes are seldom exactly in step, so following closely counts too. */
 static bool keeps_up(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->in_step || (peer->state == GOSSIP_PEER_ALIVE && peer->goal.reached > 0 &&
-                             gap_state(node, peer) == GOSSIP_GAP_NONE &&
-                             lacks_judge_ours(node, peer) <= GOSSIP_PROGRESS_FOLLOWING);
+    if (peer->in_step)
+        return true;
+    if (peer->goal.reached == 0 || lacks_gap(node, peer) != GOSSIP_GAP_NONE)
+        return false;
+    return lacks_judge_ours(node, peer) <= GOSSIP_PROGRESS_FOLLOWING;
 }
 
 /* Within how many hops no member has more than we do. */
 static unsigned drained_hops(const struct gossip_node *node)
 {
-    uint64_t hops = HOPS_MAX;
+    uint64_t hops = OPENING_HOPS_MAX;
 
     for (size_t i = 0; i < node->peers.current_count && hops > 0; i++) {
         const struct peer *peer = node->peers.items[node->peers.current[i]];
@@ -56,26 +55,27 @@ static unsigned waiting_hops(const struct gossip_node *node, const struct peer *
             continue;
         joined = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
         /* A node that lists itself is one of the servers, and may be the first. */
-        if (target->is_self || address_equal(&target->address, &peer->address) || joined == peer ||
-            (joined != NULL && joined->stage == FILL_NEW && joined->waiting_hops == 0))
+        if (target->is_self)
+            return 0;
+        /* We join the very peer that we are telling, so it must not wait for us in turn. */
+        if (joined == peer || address_equal(&target->address, &peer->address))
+            return 0;
+        /* We have joined a new node that waits for nobody, so the cluster is new. */
+        if (joined != NULL && joined->stage == FILL_NEW && joined->waiting_hops == 0)
             return 0;
         hops = most(hops, joined == NULL ? 1 : joined->waiting_hops + 1U);
     }
-    return hops <= HOPS_MAX ? (unsigned)hops : 0;
+    return hops <= OPENING_HOPS_MAX ? (unsigned)hops : 0;
 }
 
 void readiness_tell(const struct gossip_node *node, const struct peer *peer,
-                    uint8_t exchange[GOSSIP_NONCE_SIZE])
+                    struct opening *opening)
 {
-    enum fill_stage stage = node->goals.readiness.stage;
-    unsigned hops = stage == FILL_BEGUN ? drained_hops(node)
-                    : stage == FILL_NEW ? waiting_hops(node, peer)
-                                        : 0;
-
-    if (stage != FILL_DONE)
-        memcpy(exchange + WORD_OFFSET, words[stage], WORD_SIZE);
-    if (hops > 0)
-        exchange[HOPS_OFFSET] = (uint8_t)hops;
+    opening->stage = node->readiness.stage;
+    if (opening->stage == FILL_BEGUN)
+        opening->hops = (uint8_t)drained_hops(node);
+    else if (opening->stage == FILL_NEW)
+        opening->hops = (uint8_t)waiting_hops(node, peer);
 }
 
 /* Tells the peers that may wait for news of our stage. */
@@ -99,55 +99,51 @@ static bool is_joined(const struct gossip_node *node, const struct peer *peer)
 }
 
 void readiness_note_opening(struct gossip_node *node, struct peer *peer,
-                            const uint8_t exchange[GOSSIP_NONCE_SIZE])
+                            const struct opening *opening)
 {
-    uint8_t first[GOSSIP_ID_SIZE];
-    enum fill_stage stage = FILL_DONE;
-    uint8_t hops = exchange[HOPS_OFFSET] <= HOPS_MAX ? exchange[HOPS_OFFSET] : 0;
+    enum fill_stage own = node->readiness.stage;
+    bool are_both_new = own == FILL_NEW && opening->stage == FILL_NEW;
+    bool has_become_filled = opening->stage == FILL_DONE && peer->stage != FILL_DONE;
 
-    if (goals_is_asked(exchange, first))
-        return; /* That id takes the same place. */
-    for (enum fill_stage i = FILL_NEW; i <= FILL_NEVER; i++) {
-        if (i != FILL_DONE && memcmp(exchange + WORD_OFFSET, words[i], WORD_SIZE - (hops > 0)) == 0)
-            stage = i;
-    }
-    if (node->goals.readiness.stage == FILL_NEW && stage == FILL_NEW &&
-        hops != peer->waiting_hops && is_joined(node, peer))
+    if (opening->stage == FILL_UNKNOWN)
+        return;
+    /* Our own waiting hops follow from those of the peer that we join, so pass a change on. */
+    if (are_both_new && opening->hops != peer->waiting_hops && is_joined(node, peer))
         tell_unfilled(node);
-    peer->drained_hops = stage == FILL_BEGUN ? hops : 0;
-    peer->waiting_hops = stage == FILL_NEW ? hops : 0;
-    /* What it has listed before may have been only a part. */
-    if (stage == FILL_DONE && peer->stage != FILL_DONE && !peer->in_step &&
-        node->goals.readiness.stage < FILL_DONE)
+    /* If the peer listed its authors while it was still filling, our goal may be too low. */
+    if (has_become_filled && !peer->in_step && own < FILL_DONE)
         goals_ask_again(node, peer);
-    peer->stage = stage;
+    peer->stage = opening->stage;
+    peer->drained_hops = opening->stage == FILL_BEGUN ? opening->hops : 0;
+    peer->waiting_hops = opening->stage == FILL_NEW ? opening->hops : 0;
 }
 
 /* What this node knows of the members that keep events, and of the addresses to join. */
 struct tally {
     size_t members;
     size_t in_step;
-    size_t near;               /* They are heard, */
-    size_t far;                /* or a neighbour hears of them. */
-    size_t awaited;            /* They are heard, and have yet to say what they have. */
-    size_t ahead;              /* They have shown events that are missing here, */
-    size_t stuck;              /* or events that do not come. */
-    bool is_forked;            /* A stuck one is on another side of a fork. */
-    struct gossip_dot differs; /* Where one of them differs; seq 0: it is not known. */
+    size_t near; /* Members that are alive. */
+    size_t far;  /* Members that we know of only through a neighbour's reports. */
+    /* Alive members, by their enum peer_weight. */
+    size_t awaited;
     size_t reached;
-    bool has_source;  /* One of those that are reached has had all values. */
-    bool has_elder;   /* One that is heard is not new. */
-    bool has_witness; /* One that is heard is believed: is_believed(). */
-    bool has_met;
-    bool has_limited;
-    size_t joins; /* Without this node's own address. */
-    size_t joined;
+    size_t ahead;
+    size_t stuck;
+    bool is_forked;            /* A stuck peer is on another side of a fork. */
+    struct gossip_dot differs; /* Where such a peer differs from us; seq 0: unknown. */
+    bool has_source;           /* We have reached a peer that has had all values. */
+    bool has_elder;   /* An alive peer is past FILL_NEW, so the cluster existed before us. */
+    bool has_witness; /* An alive peer passes is_believed(). */
+    bool has_met;     /* This node has met a peer, in this run or an earlier one. */
+    bool has_limited; /* Some member has a limited certificate. */
+    size_t joins;     /* Addresses to join, without this node's own. */
+    size_t joined;    /* Those with an alive peer that is not waiting for its own joins. */
 };
 
 /* Then the missing events are more than a promise, and the status says how to get them. */
 static bool has_shown_floor(const struct gossip_node *node, const struct peer *peer)
 {
-    enum gossip_gap gap = gap_state(node, peer);
+    enum gossip_gap gap = lacks_gap(node, peer);
 
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
 }
@@ -177,13 +173,20 @@ static bool is_bringing(const struct gossip_node *node, const struct peer *peer)
            has_shown_floor(node, peer);
 }
 
-/* Counts a peer that has not said what it has; but after a minute it is as one that is not heard.
- */
-static void await(const struct gossip_node *node, struct peer *peer, uint64_t until_ms,
-                  size_t *count)
+/* Whether the time for which a starting node waits for its peers has passed. */
+static bool is_late(const struct gossip_node *node)
 {
-    peer->awaited_until_ms = until_ms != 0 ? until_ms : node->now_ms + PATIENCE_MS;
-    *count += node->now_ms < peer->awaited_until_ms;
+    return node->amnesia.end_ms <= node->now_ms;
+}
+
+static bool is_reached(const struct peer *peer)
+{
+    return peer->in_step || peer->goal.reached > 0;
+}
+
+static bool is_limited_and_late(const struct gossip_node *node, const struct peer *peer)
+{
+    return coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= PATIENCE_MS;
 }
 
 /* A limited member could show a new node a part for the whole. So a node that has addresses to join
@@ -194,86 +197,131 @@ static bool is_believed(const struct gossip_node *node, const struct peer *peer,
     return !coverage_is_limited(peer) || tally->joins == 0 || is_joined(node, peer);
 }
 
-/* A neighbour, and the members that only it reports on, if they have confirmed this event to it. */
-static size_t count_side(const struct gossip_node *node, const struct peer *neighbour,
-                         struct gossip_dot dot)
+static struct peer_facts gather(const struct gossip_node *node, const struct peer *peer)
 {
-    size_t count = 1;
+    struct peer_facts facts = {
+        .is_limited_and_late = is_limited_and_late(node, peer),
+        .has_answered = peer->goal.answered > 0 || peer->in_step,
+        .told_stage = peer->stage != FILL_UNKNOWN,
+        .owes_stage = peer->stage == FILL_UNKNOWN && node->readiness.stage != FILL_DONE,
+        .is_reached = is_reached(peer),
+        .showed_events = peer->goal.count > 0,
+    };
 
-    for (size_t i = 0; i < node->peers.current_count && !coverage_is_limited(neighbour); i++) {
-        const struct peer *member = node->peers.items[node->peers.current[i]];
-
-        count += member->stage != FILL_NEVER && absence_is_indirect(node, member) &&
-                 member->reported.informant == neighbour->number &&
-                 gossip_vclock_get(&member->holdings.clock, dot.author) >= dot.seq;
+    if (facts.has_answered && !facts.is_reached) {
+        facts.is_stuck = lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK;
+        facts.showed_floor = has_shown_floor(node, peer);
+        facts.differs = holdings_differ(node, peer);
+        facts.awaits_mending = awaits_mending(node, peer);
+        facts.has_lossy_link = may_be_unlucky(node, peer);
     }
-    return count;
+    return facts;
 }
 
-/* Whether this node's side of a fork has over half of all members. No node sees all of the other
- * side, so it counts only its own. */
-static bool has_majority(struct gossip_node *node, const struct tally *tally)
+enum peer_weight readiness_weigh(const struct peer_facts *peer)
 {
-    struct gossip_dot dot = tally->differs;
-    size_t ours = 1;
-
-    dot.seq = least(dot.seq, gossip_vclock_get(&node->have, dot.author));
-    for (size_t i = 0; i < node->peers.current_count && 2 * ours <= tally->members + 1; i++) {
-        struct peer *peer = node->peers.items[node->peers.current[i]];
-
-        if (peer->state == GOSSIP_PEER_ALIVE && peer->stage != FILL_NEVER &&
-            (peer->in_step || goals_has_start(node, peer)))
-            ours += count_side(node, peer, dot);
-    }
-    return 2 * ours > tally->members + 1;
+    /* A limited member is trusted less. After a minute it can still help, but no longer delay us.
+     */
+    if (peer->is_limited_and_late && !(peer->told_stage && peer->is_reached))
+        return PEER_IGNORED;
+    if (!peer->has_answered)
+        return PEER_AWAITED;
+    /* We know of nothing to fetch, but without its stage we cannot tell if it has all values. */
+    if (peer->owes_stage && (peer->is_reached || !peer->showed_events))
+        return PEER_AWAITED;
+    if (peer->is_reached)
+        return PEER_REACHED;
+    if (!peer->is_stuck || peer->showed_floor)
+        return PEER_AHEAD;
+    /* Its events have stopped coming. We go on waiting only if the cause is likely to pass. */
+    if (peer->differs)
+        return peer->awaits_mending ? PEER_AHEAD : PEER_STUCK;
+    return peer->has_lossy_link ? PEER_AHEAD : PEER_STUCK;
 }
 
-static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
+/* Runs the minute for which we wait for an awaited peer, or one that is ahead. The minute begins
+ * anew while there are events to get from the peer. */
+static void time_wait(const struct gossip_node *node, struct peer *peer, enum peer_weight weight)
 {
-    bool has_answered = peer->goal.answered > 0 || peer->in_step;
-    uint64_t until_ms = peer->awaited_until_ms;
+    bool has_listed_more = weight == PEER_AHEAD && peer->goal.count > 0;
 
-    peer->awaited_until_ms = 0;
+    if (weight != PEER_AWAITED && weight != PEER_AHEAD)
+        peer->awaited_until_ms = 0;
+    else if (peer->awaited_until_ms == 0 || has_listed_more || is_bringing(node, peer))
+        peer->awaited_until_ms = node->now_ms + PATIENCE_MS;
+}
+
+/* Brings the goal up to date for a peer whose weight depends on it. */
+static void review_goal(struct gossip_node *node, struct peer *peer)
+{
+    bool is_ignored = peer->stage == FILL_UNKNOWN && is_limited_and_late(node, peer);
+
+    if (!peer->in_step && !is_ignored)
+        goals_review(node, peer);
+}
+
+static void count_alive(const struct gossip_node *node, const struct peer *peer,
+                        const struct peer_facts *facts, enum peer_weight weight,
+                        struct tally *tally)
+{
+    tally->near++;
+    tally->in_step += peer->in_step;
+    tally->has_witness |= is_believed(node, peer, tally);
+    /* A limited member could stall a new cluster by claiming to be older, and never answering. */
+    if (!coverage_is_limited(peer) || facts->has_answered)
+        tally->has_elder |= peer->stage > FILL_NEW;
+    switch (weight) {
+    case PEER_IGNORED:
+        break;
+    case PEER_AWAITED:
+        tally->awaited += node->now_ms < peer->awaited_until_ms;
+        break;
+    case PEER_REACHED:
+        tally->reached++;
+        tally->has_source |= peer->stage == FILL_DONE && is_believed(node, peer, tally);
+        break;
+    case PEER_AHEAD:
+        tally->ahead += node->now_ms < peer->awaited_until_ms;
+        break;
+    case PEER_STUCK:
+        tally->stuck++;
+        tally->is_forked |= facts->differs || lacks_gap(node, peer) == GOSSIP_GAP_FORKED;
+        if (facts->differs)
+            tally->differs = peer->holdings.differs;
+        break;
+    }
+}
+
+static void count_member(const struct gossip_node *node, const struct peer *peer,
+                         struct tally *tally)
+{
     tally->has_limited |= coverage_is_limited(peer);
     if (peer->stage == FILL_NEVER)
         return;
     tally->members++;
-    /* A limited member is not believed about others. */
-    tally->far += absence_is_indirect(node, peer) &&
+    /* We do not believe what a limited member reports about others. */
+    tally->far += presence_is_reported(node, peer) &&
                   !coverage_is_limited(node->peers.items[peer->reported.informant]);
-    if (peer->state != GOSSIP_PEER_ALIVE)
-        return;
-    tally->near++;
-    tally->in_step += peer->in_step;
-    tally->has_witness |= is_believed(node, peer, tally);
-    /* A limited member must not keep the values of others from being served. */
-    if (!coverage_is_limited(peer) || has_answered)
-        tally->has_elder |= peer->stage > FILL_NEW;
-    if (coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= PATIENCE_MS &&
-        (peer->stage == FILL_UNKNOWN || !(peer->in_step || goals_has_start(node, peer))))
-        return;
-    if (!has_answered ||
-        (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE &&
-         (peer->in_step || goals_has_start(node, peer) || peer->goal.count == 0))) {
-        await(node, peer, is_bringing(node, peer) ? 0 : until_ms, &tally->awaited);
-    } else if (peer->in_step || goals_has_start(node, peer)) {
-        tally->reached++;
-        tally->has_source |= peer->stage == FILL_DONE && is_believed(node, peer, tally);
-    } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK &&
-               !has_shown_floor(node, peer) && !awaits_mending(node, peer) &&
-               (holdings_differ(node, peer) || !may_be_unlucky(node, peer))) {
-        tally->stuck++;
-        tally->is_forked |=
-            holdings_differ(node, peer) || gap_state(node, peer) == GOSSIP_GAP_FORKED;
-        if (holdings_differ(node, peer))
-            tally->differs = peer->holdings.differs;
-    } else {
-        await(node, peer, is_bringing(node, peer) || peer->goal.count > 0 ? 0 : until_ms,
-              &tally->ahead);
-    }
 }
 
-static struct tally count_all(struct gossip_node *node)
+static void survey_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
+{
+    struct peer_facts facts;
+    enum peer_weight weight;
+
+    count_member(node, peer, tally);
+    if (peer->stage == FILL_NEVER || peer->state != GOSSIP_PEER_ALIVE) {
+        time_wait(node, peer, PEER_IGNORED);
+        return;
+    }
+    review_goal(node, peer);
+    facts = gather(node, peer);
+    weight = readiness_weigh(&facts);
+    time_wait(node, peer, weight);
+    count_alive(node, peer, &facts, weight, tally);
+}
+
+static struct tally survey_all(struct gossip_node *node)
 {
     struct tally tally = {.has_met = node->peers.has_saved};
     bool has_addresses = false;
@@ -292,11 +340,10 @@ static struct tally count_all(struct gossip_node *node)
     if (!has_addresses)
         tally.joins = node->options.joins_awaited;
     /* The servers that a founder joins come after it, so it does not wait for their values. */
-    if (node->goals.readiness.is_founder && !node->lasting.start.was_set_back &&
-        node->amnesia.end_ms <= node->now_ms)
+    if (node->readiness.is_founder && !node->lasting.start.was_set_back && is_late(node))
         tally.joins = tally.joined = 0;
     for (size_t i = 0; i < node->peers.current_count; i++)
-        count_peer(node, node->peers.items[node->peers.current[i]], &tally);
+        survey_peer(node, node->peers.items[node->peers.current[i]], &tally);
     return tally;
 }
 
@@ -305,7 +352,7 @@ static struct tally count_all(struct gossip_node *node)
  * compares only with its neighbours. */
 static bool is_kept_only_by_limited(const struct gossip_node *node, const struct tally *tally)
 {
-    uint64_t until_ms = node->goals.readiness.limited_until_ms;
+    uint64_t until_ms = node->readiness.limited_until_ms;
     bool has_witness = tally->joins == 0;
 
     if (until_ms == 0 || node->now_ms < until_ms)
@@ -313,9 +360,12 @@ static bool is_kept_only_by_limited(const struct gossip_node *node, const struct
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
 
-        if (coverage_is_limited(peer) || peer->stage == FILL_NEVER ||
-            identity_had_key(node->identity, peer->certificate.key) ||
-            (tally->joins == 0 && tally->in_step > 0 && absence_is_indirect(node, peer)))
+        if (coverage_is_limited(peer) || peer->stage == FILL_NEVER)
+            continue;
+        if (identity_had_key(node->identity, peer->certificate.key))
+            continue; /* That member is this node, under a former key. */
+        /* The first node of a line cannot compare with distant members, only with its neighbour. */
+        if (tally->joins == 0 && tally->in_step > 0 && presence_is_reported(node, peer))
             continue;
         if (peer->state != GOSSIP_PEER_ALIVE || !peer->in_step)
             return false;
@@ -324,83 +374,210 @@ static bool is_kept_only_by_limited(const struct gossip_node *node, const struct
     return has_witness;
 }
 
-/* Whether a node that lacks nothing of the peers that answer has all values. */
-static bool is_filled(const struct gossip_node *node, const struct tally *tally)
+/* Whether a node that is FILL_BEGUN, and finds no source, has all that is left in the cluster. */
+static enum readiness_reason why_nobody_has_more(const struct gossip_node *node,
+                                                 const struct tally *tally)
 {
-    const struct readiness *own = &node->goals.readiness;
+    uint64_t drained_ms = node->readiness.drained_ms;
 
-    if (tally->has_source || is_kept_only_by_limited(node, tally))
-        return true;
-    /* No member is left that could have more. */
-    if (own->stage == FILL_BEGUN)
-        return (tally->in_step == tally->members ||
-                (own->drained_ms != 0 && node->now_ms - own->drained_ms >= 2 * PATIENCE_MS)) &&
-               (tally->has_witness || tally->members == 0);
-    /* New nodes that find only each other are a new cluster, and so is one that writes alone. */
-    if (tally->reached > 0)
-        return tally->joined == tally->joins ||
-               (tally->joined > 0 && node->amnesia.end_ms <= node->now_ms);
-    return tally->joins == 0 && (tally->has_met ? tally->members == 0 : node->delivery > 0);
+    if (tally->members > 0 && !tally->has_witness)
+        return READINESS_NO_REASON;
+    if (tally->in_step == tally->members)
+        return FILLED_ALL_IN_STEP;
+    /* News of distant members arrives late, so it must have been the same for a while. */
+    if (drained_ms != 0 && node->now_ms - drained_ms >= 2 * PATIENCE_MS)
+        return FILLED_DRAINED;
+    return READINESS_NO_REASON;
 }
 
-static void judge(struct gossip_node *node, const struct tally *tally)
+/* Why a node that has never had all values has them now, given that no peer is ahead. */
+static enum readiness_reason why_filled(const struct gossip_node *node, const struct tally *tally)
 {
-    struct readiness *own = &node->goals.readiness;
-    bool is_late = node->amnesia.end_ms <= node->now_ms;
-    /* Before that it says nothing, so a peer that answers meanwhile still counts. */
-    bool is_serving =
-        start_is_over(&node->amnesia) && !node->space.is_read_only && !node->space.is_at_limit;
-    bool is_alone = tally->joins == 0 && (!tally->has_met || tally->members == 0);
+    bool has_joined = tally->joined == tally->joins || (tally->joined > 0 && is_late(node));
+    bool is_only_member = tally->has_met ? tally->members == 0 : node->delivery > 0;
+
+    if (tally->has_source)
+        return FILLED_BY_SOURCE;
+    if (is_kept_only_by_limited(node, tally))
+        return FILLED_DESPITE_LIMITED;
+    if (node->readiness.stage == FILL_BEGUN)
+        return why_nobody_has_more(node, tally);
+    /* New nodes that find only each other are a new cluster, and so is one that writes alone. */
+    if (tally->reached > 0)
+        return has_joined ? FILLED_NEW_CLUSTER : READINESS_NO_REASON;
+    return tally->joins == 0 && is_only_member ? FILLED_ALONE : READINESS_NO_REASON;
+}
+
+/* The votes that a neighbour on our side of a fork brings: its own, and those of the distant
+ * members that it reports to have our event at dot. */
+static size_t count_side(const struct gossip_node *node, const struct peer *neighbour,
+                         struct gossip_dot dot)
+{
+    size_t count = 1;
+
+    for (size_t i = 0; i < node->peers.current_count && !coverage_is_limited(neighbour); i++) {
+        const struct peer *member = node->peers.items[node->peers.current[i]];
+
+        if (member->stage == FILL_NEVER || !presence_is_reported(node, member))
+            continue;
+        count += member->reported.informant == neighbour->number &&
+                 gossip_vclock_get(&member->holdings.clock, dot.author) >= dot.seq;
+    }
+    return count;
+}
+
+/* Returns whether this node's side of a fork has over half of all members. No node sees all of the
+ * other side, so it counts only its own. Brings the goals of the voters up to date. */
+static bool take_vote(struct gossip_node *node, const struct tally *tally)
+{
+    struct gossip_dot dot = tally->differs;
+    size_t ours = 1;
+
+    dot.seq = least(dot.seq, gossip_vclock_get(&node->have, dot.author));
+    for (size_t i = 0; i < node->peers.current_count && 2 * ours <= tally->members + 1; i++) {
+        struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->stage == FILL_NEVER)
+            continue;
+        if (!peer->in_step)
+            goals_review(node, peer);
+        if (is_reached(peer))
+            ours += count_side(node, peer, dot);
+    }
+    return 2 * ours > tally->members + 1;
+}
+
+/* Whether all members are heard, and none seems to have more than we do. In the worst case the
+ * distant ones form a line, so the hops must reach past all of them. */
+static bool seems_drained(const struct gossip_node *node, const struct tally *tally)
+{
+    return tally->near + tally->far >= tally->members &&
+           drained_hops(node) >= least(tally->far + 2, OPENING_HOPS_MAX);
+}
+
+/* Notes that the cluster is older than this node, and starts the timers that why_filled() reads. */
+static void note_tally(struct gossip_node *node, const struct tally *tally)
+{
+    struct readiness *own = &node->readiness;
 
     if (own->stage == FILL_NEW && tally->has_elder)
         own->stage = FILL_BEGUN;
     if (own->limited_until_ms == 0 && tally->has_limited && tally->has_met)
         own->limited_until_ms = node->now_ms + PATIENCE_MS;
-    if (own->stage != FILL_BEGUN || tally->near + tally->far < tally->members ||
-        drained_hops(node) < least(tally->far + 2, HOPS_MAX))
+    if (own->stage != FILL_BEGUN || !seems_drained(node, tally))
         own->drained_ms = 0;
     else if (own->drained_ms == 0)
         own->drained_ms = node->now_ms;
-    /* One member that promises events and brings none must not stop all others. Of the sides of a
-     * fork, only a majority goes on. */
-    if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0) ||
-        (tally->is_forked && !has_majority(node, tally))) {
-        own->supply = SUPPLY_LACKING;
+}
+
+/* Whether to postpone the verdict until all alive peers have said what they have. */
+static bool must_await(const struct readiness *own, const struct tally *tally)
+{
+    /* The first node of a cluster is ready while alone, but is not yet FILL_DONE. We judge it as
+     * soon as it has reached one peer, so that it saves that stage and is ready after a restart
+     * too. */
+    bool is_first_node = own->stage != FILL_DONE && own->supply != SUPPLY_LACKING;
+
+    return tally->awaited > 0 && !(is_first_node && tally->reached > 0);
+}
+
+static bool may_settle(const struct gossip_node *node, const struct tally *tally)
+{
+    /* A node that is still starting, or has no room, does not call itself ready yet. So a peer that
+     * answers meanwhile can still be waited for. */
+    if (!start_is_over(&node->amnesia) || node->space.is_read_only || node->space.is_at_limit)
+        return false;
+    return tally->reached > 0 && tally->awaited == 0;
+}
+
+/* The verdict when no peer holds the node back. */
+static enum readiness_reason why_supplied(const struct gossip_node *node, const struct tally *tally)
+{
+    bool is_alone = tally->joins == 0 && (!tally->has_met || tally->members == 0);
+
+    if (node->readiness.stage != FILL_DONE)
+        return is_alone ? SO_FAR_ALONE : LACKING_NEVER_FILLED;
+    if (may_settle(node, tally) && tally->reached == tally->members)
+        return SETTLED_ALL_REACHED;
+    if (may_settle(node, tally) && is_late(node) && tally->has_source)
+        return SETTLED_SOURCE_REACHED;
+    if (tally->reached > 0)
+        return SO_FAR_PEER_REACHED;
+    if (is_alone || (tally->members == 0 && start_is_over(&node->amnesia)))
+        return SO_FAR_ALONE;
+    return is_late(node) ? SO_FAR_WAITED_IN_VAIN : UNDECIDED_NO_ANSWER;
+}
+
+static void finish_filling(struct gossip_node *node, const struct tally *tally)
+{
+    node->readiness.filled_by = why_filled(node, tally);
+    if (node->readiness.filled_by == READINESS_NO_REASON)
         return;
+    node->readiness.stage = FILL_DONE;
+    tell_unfilled(node);
+}
+
+/* Applies the rules of readiness.h in their order. The stage may become FILL_DONE. */
+static enum readiness_reason judge(struct gossip_node *node, const struct tally *tally)
+{
+    if (tally->ahead > 0)
+        return LACKING_PEER_AHEAD;
+    /* One member that promises events and brings none must not make all others unready. So stuck
+     * peers count only if we have reached no other peer. */
+    if (tally->stuck > 0 && tally->reached == 0)
+        return LACKING_ONLY_STUCK_PEERS;
+    if (tally->is_forked && !take_vote(node, tally))
+        return LACKING_MINORITY;
+    if (must_await(&node->readiness, tally))
+        return UNDECIDED_PEER_AWAITED;
+    if (node->readiness.stage != FILL_DONE)
+        finish_filling(node, tally);
+    return why_supplied(node, tally);
+}
+
+static enum supply supply_for(enum readiness_reason reason, enum supply before)
+{
+    switch (reason) {
+    case LACKING_PEER_AHEAD:
+    case LACKING_ONLY_STUCK_PEERS:
+    case LACKING_MINORITY:
+    case LACKING_NEVER_FILLED:
+        return SUPPLY_LACKING;
+    case SO_FAR_ALONE:
+    case SO_FAR_PEER_REACHED:
+    case SO_FAR_WAITED_IN_VAIN:
+        return SUPPLY_SO_FAR;
+    case SETTLED_ALL_REACHED:
+    case SETTLED_SOURCE_REACHED:
+        return SUPPLY_SETTLED;
+    default:
+        return before;
     }
-    /* A first node that serves already is judged at the first answer, so that a restart finds
-     * what it has said. */
-    if (tally->awaited > 0 &&
-        (own->stage == FILL_DONE || own->supply == SUPPLY_LACKING || tally->reached == 0))
-        return;
-    if (own->stage != FILL_DONE && is_filled(node, tally)) {
-        own->stage = FILL_DONE;
-        tell_unfilled(node);
-    }
-    if (own->stage != FILL_DONE)
-        own->supply = is_alone ? SUPPLY_SO_FAR : SUPPLY_LACKING;
-    else if (tally->reached > 0 && tally->awaited == 0 && is_serving &&
-             ((is_late && tally->has_source) || tally->reached == tally->members))
-        own->supply = SUPPLY_SETTLED;
-    else if (tally->reached > 0 || is_late || is_alone ||
-             (tally->members == 0 && start_is_over(&node->amnesia)))
-        own->supply = SUPPLY_SO_FAR;
+}
+
+static void renew_verdict(struct gossip_node *node, const struct tally *tally)
+{
+    struct readiness *own = &node->readiness;
+
+    note_tally(node, tally);
+    own->reason = judge(node, tally);
+    own->supply = supply_for(own->reason, own->supply);
 }
 
 void readiness_load(struct gossip_node *node, const struct gossip_meta_record *meta)
 {
     if (strcmp(meta->name, name) == 0 && meta->bytes == NULL && meta->number <= FILL_DONE)
-        node->goals.readiness.saved = (enum fill_stage)meta->number;
+        node->readiness.saved = (enum fill_stage)meta->number;
     if (strcmp(meta->name, founder_name) == 0 && meta->size == GOSSIP_EPOCH_SIZE &&
         meta->bytes != NULL)
-        memcpy(node->goals.readiness.founding_epoch, meta->bytes, GOSSIP_EPOCH_SIZE);
+        memcpy(node->readiness.founding_epoch, meta->bytes, GOSSIP_EPOCH_SIZE);
 }
 
 /* The record names the epoch. A restored node opens another one, and so never counts as a founder
  * again, even when the evidence of the restore is gone. */
 struct gossip_record readiness_become_founder(struct gossip_node *node)
 {
-    node->goals.readiness.is_founder = true;
+    node->readiness.is_founder = true;
     return (struct gossip_record){
         .kind = GOSSIP_RECORD_META,
         .as.meta = {.name = founder_name,
@@ -410,8 +587,8 @@ struct gossip_record readiness_become_founder(struct gossip_node *node)
 
 void readiness_start(struct gossip_node *node, bool is_offline)
 {
-    struct readiness *own = &node->goals.readiness;
-    struct tally tally = count_all(node);
+    struct readiness *own = &node->readiness;
+    struct tally tally = survey_all(node);
 
     /* Only a version before 0.4.0 meets a peer and saves no stage. */
     if (!node_keeps_events(node))
@@ -429,19 +606,19 @@ void readiness_start(struct gossip_node *node, bool is_offline)
     else if (own->supply == SUPPLY_SETTLED)
         own->stage = FILL_DONE; /* A full disk may have kept that from the store. */
     else
-        judge(node, &tally);
+        renew_verdict(node, &tally);
 }
 
 int readiness_time(struct gossip_node *node)
 {
-    struct readiness *own = &node->goals.readiness;
+    struct readiness *own = &node->readiness;
 
     if (own->is_offline)
         return GOSSIP_OK;
     if (own->supply != SUPPLY_SETTLED) {
-        struct tally tally = count_all(node);
+        struct tally tally = survey_all(node);
 
-        judge(node, &tally);
+        renew_verdict(node, &tally);
         if (own->stage == FILL_NEW && !tally.has_met)
             return GOSSIP_OK;
     }
@@ -458,15 +635,29 @@ static uint64_t early_until_ms(const struct gossip_node *node)
 
 bool readiness_is_early(const struct gossip_node *node)
 {
-    const struct readiness *own = &node->goals.readiness;
+    const struct readiness *own = &node->readiness;
 
-    return own->stage < FILL_DONE && own->supply == SUPPLY_LACKING && !own->is_offline &&
-           node->standing.end == NULL && node->now_ms < early_until_ms(node);
+    if (own->is_offline || node->standing.end != NULL)
+        return false; /* No values will come. */
+    return own->stage < FILL_DONE && own->supply == SUPPLY_LACKING &&
+           node->now_ms < early_until_ms(node);
 }
 
 uint64_t readiness_deadline(const struct gossip_node *node)
 {
-    if (node->goals.readiness.supply != SUPPLY_LACKING || node->amnesia.end_ms <= node->now_ms)
+    if (node->readiness.supply != SUPPLY_LACKING || is_late(node))
         return UINT64_MAX;
     return readiness_is_early(node) ? early_until_ms(node) : node->amnesia.end_ms;
+}
+
+void readiness_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct readiness *own = &node->readiness;
+    const struct peer *peer = sample->peer;
+
+    assert(own->stage != FILL_UNKNOWN && own->stage >= own->saved);
+    assert(own->supply != SUPPLY_SETTLED || own->stage >= FILL_DONE || own->is_offline);
+    assert(own->supply == supply_for(own->reason, own->supply));
+    assert(peer == NULL || peer->drained_hops == 0 || peer->stage == FILL_BEGUN);
+    assert(peer == NULL || peer->waiting_hops == 0 || peer->stage == FILL_NEW);
 }

@@ -1,12 +1,84 @@
 /*
- * Whether this node has its values: it has had all of them once, and has what the peers that answer
- * had at its start. A node that has never had all says so in the exchanges that it begins, so that
- * another new node does not take a part for the whole.
+ * Readiness: does this node have its values, so that programs may rely on what it shows?
+ *
+ * THE PROBLEM
+ *
+ * A node that has just joined has an empty store, and one that was down has an old one. A program
+ * that reads there would find keys missing. So the node should first catch up. But no leader knows
+ * what "all" is. Peers may be down for good, may be new and half filled themselves, or may promise
+ * events that never come. None of that may keep a node waiting for ever without need.
+ *
+ * THE STATES
+ *
+ * The stage (enum fill_stage) says whether the store has ever had all values. It is saved, and told
+ * in each exchange that we begin, so that one new node does not take another's part for the whole.
+ *
+ *   NEW -> BEGUN          We hear a peer that is not NEW, so the cluster existed before us.
+ *   NEW, BEGUN -> DONE    We have reached a peer that is DONE (a "source"), or no member can have
+ *                         more than we do: see why_filled().
+ *
+ * A peer is "reached" once we have all that it had when it first answered this process (goals.h).
+ *
+ * The supply (enum supply) is the verdict for this process. It is renewed in each batch.
+ *
+ *   LACKING    The node is not ready. A process begins here.
+ *   SO_FAR     The node is ready, but goes back to LACKING if a peer turns up that has more.
+ *   SETTLED    The node stays ready. Otherwise each member that returns with news would make all
+ *              nodes unready at the same moment.
+ *
+ * Beside its stage a node tells a number of hops, for members that do not hear each other. For a
+ * NEW node it is the length of the chain of joins that ends at an address that has not answered,
+ * where an older cluster may be. For a BEGUN node it is the distance within which no member has
+ * more events ("drained").
+ *
+ * THE RULES
+ *
+ * A verdict has three steps: gather the facts about each alive peer, weigh each peer
+ * (readiness_weigh()), and judge the tally. Each verdict names its rule (enum readiness_reason).
+ *
+ *   1. While a peer is ahead of us, the node lacks values.
+ *   2. A peer whose events never come is overruled by any peer that we have reached. If the cause
+ *      is a fork, our side also needs over half of all members.
+ *   3. A peer that has not said what it has postpones the verdict, for a minute without progress.
+ *   4. A node that has never had all values is ready only while it has nobody to ask.
+ *   5. A node that has had them is ready when it has reached a peer, or when nobody has answered
+ *      within options.alone_after_ms.
+ *
+ * readiness_check() asserts that the stage never goes back, that only a filled node settles, and
+ * that the supply fits its reason.
  */
 #ifndef GOSSIP_READINESS_H
 #define GOSSIP_READINESS_H
 
 #include "gossip/state/state.h"
+
+/* What a verdict needs to know of one alive peer that keeps events. */
+struct peer_facts {
+    bool is_limited_and_late; /* It is a limited member, and we started over a minute ago. */
+    bool has_answered;        /* It has answered an exchange of this process, or is in step. */
+    bool told_stage;
+    bool owes_stage; /* It has not told its stage, and we need it because we are not filled. */
+    bool is_reached;
+    bool showed_events; /* It has listed events that we still lack. */
+
+    /* These matter only if it is not reached. */
+    bool is_stuck;       /* Its events have stopped coming: members/lacks.h. */
+    bool showed_floor;   /* It has pruned those events, and has shown us its floor. */
+    bool differs;        /* It holds another branch of a fork. */
+    bool awaits_mending; /* The owner of that fork may still mend it. */
+    bool has_lossy_link;
+};
+
+enum peer_weight {
+    PEER_IGNORED,
+    PEER_AWAITED, /* It has yet to say what it has. */
+    PEER_REACHED,
+    PEER_AHEAD, /* It has events that we lack and expect to get. */
+    PEER_STUCK, /* It claims events that we no longer expect to get. */
+};
+
+/* What one peer means for the verdict. */
+enum peer_weight readiness_weigh(const struct peer_facts *peer);
 
 /* At a start: takes a meta record if it is ours, and judges the node when all is loaded. */
 void readiness_load(struct gossip_node *node, const struct gossip_meta_record *meta);
@@ -17,14 +89,15 @@ struct gossip_record readiness_become_founder(struct gossip_node *node);
 
 /* Writes our stage into the nonce of an exchange, and reads that of a peer. */
 void readiness_tell(const struct gossip_node *node, const struct peer *peer,
-                    uint8_t exchange[GOSSIP_NONCE_SIZE]);
+                    struct opening *opening);
 void readiness_note_opening(struct gossip_node *node, struct peer *peer,
-                            const uint8_t exchange[GOSSIP_NONCE_SIZE]);
+                            const struct opening *opening);
 
 /* Whether the node is new, and in the first seconds in which its values may still come. */
 bool readiness_is_early(const struct gossip_node *node);
 
 int readiness_time(struct gossip_node *node);
 uint64_t readiness_deadline(const struct gossip_node *node);
+void readiness_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

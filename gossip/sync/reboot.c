@@ -86,7 +86,7 @@ static int ask(struct gossip_node *node)
             reboot->due_ms = node->now_ms + peer_patience(peer);
         peer_want_exchange(&node->peers, peer);
         if (peer->vouch == VOUCH_ASKED)
-            error = amnesia_ask(node, i);
+            error = epoch_ask(node, i);
     }
     return error;
 }

@@ -8,12 +8,11 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pruned_branch.h"
-#include "gossip/sync/gap.h"
 #include "gossip/sync/reports.h"
-#include "gossip/sync/serve.h"
 
 enum {
     AUTHORS_MAX = 24, /* Their entries fit a datagram. */
@@ -105,7 +104,7 @@ static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
 
-    if (gap_suspects_fork(node, peer) && is_in_doubt(node, holdings))
+    if (lacks_suspects_fork(node, peer) && is_in_doubt(node, holdings))
         return true;
     return node->keys != NULL && (!holdings->has_receipt || holdings->cuts != cuts_sum(node)) &&
            (holdings->asking.has_asked || pruned_branch_may_be_at(node, peer));
@@ -219,9 +218,9 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
 
     if (message.size % ASKED_SIZE != 0 || message.size > AUTHORS_MAX * ASKED_SIZE)
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (!serve_may_read(node, peer))
+    if (!budget_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
-    serve_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
+    budget_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
     node->peers.items[peer]->holdings.asking.has_asked = true;
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
     write_varint(&receipt,

@@ -9,6 +9,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
+#include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/forks.h"
 #include "gossip/sync/pull.h"
@@ -290,7 +291,7 @@ static int judge_run(struct gossip_node *node, const struct run *run, uint32_t *
         /* The run bears our own seal, but the store does not know its events. An earlier boot wrote
          * them, or a double does. So we go on as another author. If there is a double, hellos
          * decide which process stops. */
-        error = amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
+        error = epoch_note_evidence(node, GOSSIP_EVIDENCE_EVENTS);
         if (error < 0)
             return error;
     }

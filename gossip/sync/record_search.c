@@ -2,11 +2,11 @@
 
 #include <string.h>
 
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/comparison.h"
 
 enum {
-    MARK_OFFSET = 8, /* goals.c may write its own word there. */
     CHILDREN = 16,
     WORD_SIZE = 4, /* Of the beginning of an id, and of a sum. */
     DEPTH_MAX = 2 * WORD_SIZE,
@@ -22,13 +22,6 @@ struct range {
     uint64_t first;
     unsigned depth;
 };
-
-static const uint8_t mark[] = {'s', 'u', 'm', 's'};
-
-void record_search_mark(uint8_t exchange[GOSSIP_NONCE_SIZE])
-{
-    memcpy(exchange + MARK_OFFSET, mark, sizeof(mark));
-}
 
 static uint64_t end_of(struct range range)
 {
@@ -88,15 +81,15 @@ static void describe(const struct records *records, struct range range, struct w
     }
 }
 
-int record_search_offer(struct gossip_node *node, struct peer *peer,
-                        const uint8_t exchange[GOSSIP_NONCE_SIZE], bool is_needed)
+int record_search_offer(struct gossip_node *node, struct peer *peer, const struct opening *opening,
+                        bool is_needed)
 {
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
     struct writer message = {bytes, sizeof(bytes), 0, false};
 
-    peer->searches = peer->searches || memcmp(exchange + MARK_OFFSET, mark, sizeof(mark)) == 0;
+    peer->searches = peer->searches || opening->searches;
     peer->search_turn = is_needed ? (uint8_t)(peer->search_turn % SEARCH_EVERY + 1) : 0;
-    if (!peer->searches || peer->search_turn != 1)
+    if (!peer_can(peer, CAN_SEARCH_RECORDS) || peer->search_turn != 1)
         return GOSSIP_OK;
     describe(&node->records, (struct range){0}, &message);
     return node_send(node, peer->number, MESSAGE_RECORD_SEARCH, bytes, message.size);

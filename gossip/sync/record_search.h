@@ -8,12 +8,9 @@
 
 #include "gossip/state/state.h"
 
-/* Says in the nonce of an exchange that this node can search. */
-void record_search_mark(uint8_t exchange[GOSSIP_NONCE_SIZE]);
-
 /* Call this for each exchange that peer opens. May begin a search if one is needed. NOMEM. */
-int record_search_offer(struct gossip_node *node, struct peer *peer,
-                        const uint8_t exchange[GOSSIP_NONCE_SIZE], bool is_needed);
+int record_search_offer(struct gossip_node *node, struct peer *peer, const struct opening *opening,
+                        bool is_needed);
 
 /* Answers with smaller ranges, and pulls the records that are missing here. NOMEM. */
 enum gossip_verdict record_search_receive(struct gossip_node *node, uint32_t peer,

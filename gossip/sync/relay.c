@@ -61,8 +61,8 @@ enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t numbe
 /* Whether we can rely on a peer as a relay: it has agreed, and it answers. */
 static bool is_relay(const struct peer *peer)
 {
-    return peer->state == GOSSIP_PEER_ALIVE && peer->spread.relay.agrees && peer->missed == 0 &&
-           !peer->has_left;
+    return peer->state == GOSSIP_PEER_ALIVE && peer->spread.relay.agrees &&
+           peer->presence.missed == 0 && !peer->has_left;
 }
 
 /* How many peers of each group are alive, and how many of these are relays. */

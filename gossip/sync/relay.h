@@ -20,13 +20,6 @@
 
 struct gossip_node;
 
-/* What we know of one peer. All zero: nothing was said. */
-struct relay_peer {
-    bool agrees;    /* The peer passes on what we push to it. */
-    bool delegates; /* We have agreed to pass on what the peer pushes to us. */
-    unsigned asked; /* How often we have asked the peer to be a relay. */
-};
-
 enum { RELAY_GROUPS = 4 * 4 * GOSSIP_ID_SIZE };
 
 /* The group of other, as own sees it: 4 times the place of the first digit that differs, plus

@@ -1,17 +1,18 @@
 #include "gossip/sync/reports.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
-#include "gossip/sync/liveness.h"
 #include "gossip/sync/receipts.h"
-#include "gossip/sync/serve.h"
 #include "gossip/sync/spread.h"
 
 enum {
@@ -27,7 +28,6 @@ enum {
     PRUNING_PERIODS = 4,
     SURE_PERIODS = 30,
     SURVEY_MS = 20000, /* For so long the answers of a survey count. */
-    UNANSWERED_MAX = 12,
     OLDEST = GOSSIP_VERSION_NUMBER(0, 1, 0),
 };
 
@@ -123,22 +123,25 @@ static bool is_unheard(const struct gossip_node *node, const struct peer *member
            (scope == SCOPE_ALL ? holdings_takes_part(member) : is_in_rounds(node, member));
 }
 
+/* Whether the member may lack some of our events or records. */
 static bool is_in_doubt(const struct gossip_node *node, const struct peer *member)
 {
     const struct holdings *holdings = &member->holdings;
 
-    return (!holdings->has_receipt && !holdings->seems_old) ||
-           holdings->records != node->records.count ||
+    if (!holdings->has_receipt && !holdings->seems_old)
+        return true;
+    return holdings->records != node->records.count ||
            !gossip_vclock_covers(&holdings->clock, &node->have);
 }
 
-static bool any_member(const struct gossip_node *node, enum scope scope, bool is_holding)
+static bool any_member(const struct gossip_node *node, enum scope scope, bool only_doubts)
 {
     for (size_t i = 0; i < node->peers.current_count; i++) {
         const struct peer *member = node->peers.items[node->peers.current[i]];
 
-        if (is_unheard(node, member, scope) &&
-            (!is_holding || (absence_is_indirect(node, member) && is_in_doubt(node, member))))
+        if (!is_unheard(node, member, scope))
+            continue;
+        if (!only_doubts || (presence_is_reported(node, member) && is_in_doubt(node, member)))
             return true;
     }
     return false;
@@ -175,17 +178,9 @@ static uint64_t next_round_ms(const struct gossip_node *node)
 
 /* ---- Asking. ---- */
 
-static bool is_old(const struct peer *neighbour)
-{
-    uint32_t version = neighbour->holdings.version;
-
-    return version != 0 ? version < GOSSIP_VERSION_NUMBER(0, 3, 0)
-                        : !neighbour->acks && neighbour->reporter.unanswered >= UNANSWERED_MAX;
-}
-
 static bool may_ask(const struct peer *neighbour)
 {
-    return neighbour->state == GOSSIP_PEER_ALIVE && !is_old(neighbour);
+    return neighbour->state == GOSSIP_PEER_ALIVE && peer_can(neighbour, CAN_REPORT);
 }
 
 static void open_page(const struct gossip_node *node, const struct peer *neighbour, uint8_t page)
@@ -239,7 +234,7 @@ static bool is_lacked(const struct gossip_node *node, uint32_t author, uint64_t 
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *member = node->peers.items[i];
 
-        if (absence_is_indirect(node, member) &&
+        if (presence_is_reported(node, member) &&
             gossip_vclock_get(&member->holdings.clock, author) < seq)
             return true;
     }
@@ -291,12 +286,7 @@ static struct peer *informant_of(const struct gossip_node *node, const struct pe
 {
     struct peer *informant = node->peers.items[member->reported.informant];
 
-    return absence_is_indirect(node, member) && may_ask(informant) ? informant : NULL;
-}
-
-void reports_ask_first(struct gossip_node *node, uint32_t neighbour)
-{
-    node->reports.next = neighbour;
+    return presence_is_reported(node, member) && may_ask(informant) ? informant : NULL;
 }
 
 void reports_note_loss(struct gossip_node *node)
@@ -315,9 +305,9 @@ void reports_note_loss(struct gossip_node *node)
  * records do not tell when they gain a newcomer. */
 static bool is_leaf(const struct gossip_node *node, const struct peer *neighbour)
 {
-    return neighbour->searches && neighbour->spread.hears_only &&
+    return peer_can(neighbour, CAN_TELL_OF_NEWCOMERS) && neighbour->spread.hears_only &&
            neighbour->spread.id_count ==
-               (size_t)spread_hears(&neighbour->spread, node->identity->node);
+               (size_t)presence_peer_hears(&neighbour->spread, node->identity->node);
 }
 
 /* The next neighbour in turn; best one that has not denied that it hears member, or else no leaf.
@@ -328,17 +318,19 @@ static struct peer *choose_explored(struct gossip_node *node, const struct peer 
 
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *neighbour = node->peers.items[(node->reports.next + i) % node->peers.count];
-        bool hears = spread_hears(&neighbour->spread, member->certificate.node);
+        bool hears = presence_peer_hears(&neighbour->spread, member->certificate.node);
 
-        if (!may_ask(neighbour) ||
-            (chosen != NULL && !hears && (!is_leaf(node, chosen) || is_leaf(node, neighbour))))
+        if (!may_ask(neighbour))
             continue;
-        chosen = neighbour;
-        if (hears)
+        if (hears) {
+            chosen = neighbour;
             break;
+        }
+        if (chosen == NULL || (is_leaf(node, chosen) && !is_leaf(node, neighbour)))
+            chosen = neighbour;
     }
     if (chosen != NULL)
-        node->reports.next = chosen->number + 1;
+        pace_explore_next(node, chosen->number + 1);
     return chosen;
 }
 
@@ -363,12 +355,40 @@ static struct peer *choose_other(struct gossip_node *node, struct peer *first)
     return chosen;
 }
 
+/* Whether we have never heard member, and neighbour has told us that it does not hear it either. */
+static bool is_far_behind(const struct peer *neighbour, const struct peer *member)
+{
+    return !member->presence.heard && neighbour->spread.hears_only &&
+           !presence_peer_hears(&neighbour->spread, member->certificate.node);
+}
+
+/* Looks for a neighbour that can report on a member that has no informant. */
+static int explore(struct gossip_node *node, const struct peer *member, enum scope scope,
+                   unsigned hops, bool is_round)
+{
+    /* Rounds about absent members are rare, and behind NATs a question is easily lost. */
+    bool needs_second = scope == SCOPE_ALL || node->now_ms < node->peers.hearing.gateway_ms;
+    struct peer *explored = choose_explored(node, member);
+    int error;
+
+    node->reports.explored_ms = node->now_ms;
+    if (explored == NULL)
+        return GOSSIP_OK;
+    error = ask(node, explored, scope, hops);
+    if (error >= 0 && is_round && needs_second)
+        error = ask(node, choose_other(node, explored), scope, hops);
+    if (error < 0 || !is_far_behind(explored, member))
+        return error;
+    /* The member is several hops away, and we do not know in which direction. A wrong guess at each
+     * hop would cost a round, so we ask the next neighbour too. */
+    return ask(node, choose_explored(node, member), scope, hops);
+}
+
 /* Asks the informants of members that we do not hear, and one more neighbour if some member has
  * none. With only_doubts, leaves out the members that are known to have all. */
 static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, bool only_doubts)
 {
     const struct peer *unknown = NULL;
-    struct peer *explored;
     uint64_t count = 0;
     int error = GOSSIP_OK;
 
@@ -382,23 +402,13 @@ static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, 
         else if (random_below(&node->random, ++count) == 0)
             unknown = member;
     }
-    if (error < 0 || unknown == NULL ||
-        (only_doubts &&
-         (hops == 0 || node->now_ms < node->reports.explored_ms + node->options.period_ms)))
+    if (error < 0 || unknown == NULL)
         return error;
-    node->reports.explored_ms = node->now_ms;
-    explored = choose_explored(node, unknown);
-    if (explored == NULL)
-        return GOSSIP_OK;
-    error = ask(node, explored, scope, hops);
-    if (error >= 0 && !only_doubts &&
-        (scope == SCOPE_ALL || node->now_ms < node->peers.hearing.gateway_ms))
-        error = ask(node, choose_other(node, explored), scope, hops);
-    if (error < 0 || !explored->spread.hears_only || unknown->heard ||
-        spread_hears(&explored->spread, unknown->certificate.node))
+    /* Between rounds we explore only for a caller that waits, and at most once a period. */
+    if (only_doubts &&
+        (hops == 0 || node->now_ms < node->reports.explored_ms + node->options.period_ms))
         return error;
-    /* We only guess the side of a far member. Each wrong guess on its way would cost a round. */
-    return ask(node, choose_explored(node, unknown), scope, hops);
+    return explore(node, unknown, scope, hops, !only_doubts);
 }
 
 int reports_want(struct gossip_node *node)
@@ -424,7 +434,8 @@ int reports_survey(struct gossip_node *node)
     }
     for (size_t i = 0; i < node->peers.count && result != GOSSIP_ERR_OLD; i++) {
         if (!is_surveyed(node, node->peers.items[i]))
-            result = is_old(node->peers.items[i]) ? GOSSIP_ERR_OLD : GOSSIP_ERR_NOT_FOUND;
+            result =
+                peer_can(node->peers.items[i], CAN_REPORT) ? GOSSIP_ERR_NOT_FOUND : GOSSIP_ERR_OLD;
     }
     if (result != GOSSIP_ERR_NOT_FOUND)
         reports->surveying_ms = 0;
@@ -531,8 +542,8 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
 static bool is_stale(const struct gossip_node *node, const struct peer *member)
 {
     return member->state == GOSSIP_PEER_ALIVE &&
-           node->now_ms - member->heard_ms > node_periods(node, SURE_PERIODS) &&
-           !liveness_leaves_to_gateway(node, member);
+           node->now_ms - member->presence.heard_ms > node_periods(node, SURE_PERIODS) &&
+           !presence_leaves_to_gateway(node, member);
 }
 
 /* Of a member that nobody hears, only the age is told. What the asker has told us itself is not
@@ -542,8 +553,9 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
                          struct writer *report)
 {
     bool is_alive = member->state == GOSSIP_PEER_ALIVE;
-    bool is_sure = is_alive && member->missed == 0 && member->suspicion == SUSPICION_NONE;
-    bool is_heard = is_alive || (absence_is_indirect(node, member) &&
+    bool is_sure =
+        is_alive && member->presence.missed == 0 && member->presence.suspicion == SUSPICION_NONE;
+    bool is_heard = is_alive || (presence_is_reported(node, member) &&
                                  member->reported.informant != asker->number);
     unsigned flags = is_heard ? flags_of(node, member, asked) : 0;
     uint64_t age_ms =
@@ -551,11 +563,11 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
 
     if (is_stale(node, member)) {
         is_sure = false;
-        age_ms = node->now_ms - member->heard_ms;
+        age_ms = node->now_ms - member->presence.heard_ms;
     }
     write_fixed(report, flags, 1);
     /* A node that has only just learnt of a member has not heard it. */
-    if (!is_heard && !member->heard && member->reported.heard_ms == 0)
+    if (!is_heard && !member->presence.heard && member->reported.heard_ms == 0)
         write_varint(report, UINT32_MAX);
     else
         write_varint(report, is_sure ? 0 : age_ms / AGE_UNIT_MS + 2);
@@ -587,10 +599,11 @@ static int refresh(struct gossip_node *node, const struct peer *asker, struct pe
     if (member->holdings.records != node->records.count && member->exchange == EXCHANGE_NONE &&
         node->now_ms - member->asked_ms >= node->options.period_ms)
         peer_want_exchange(&node->peers, member);
-    return member->missed > 0 || member->holdings.seems_old ||
-                   node->now_ms - member->holdings.asking.asked_ms < pause_ms
-               ? GOSSIP_OK
-               : receipts_ask(node, member->number);
+    if (member->presence.missed > 0 || member->holdings.seems_old)
+        return GOSSIP_OK; /* It would not answer a request for a receipt. */
+    if (node->now_ms - member->holdings.asking.asked_ms < pause_ms)
+        return GOSSIP_OK;
+    return receipts_ask(node, member->number);
 }
 
 enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, struct reader message,
@@ -603,6 +616,7 @@ enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, st
     const uint8_t *set = read_bytes(&message, SET_SIZE);
     struct asked asked = {.hops = (unsigned)read_fixed(&message, 1)};
     struct walk walk = {0};
+    bool has_same_records;
 
     asked.count = (size_t)read_fixed(&message, 1);
     for (size_t i = 0; i < asked.count && i < AUTHORS_MAX; i++) {
@@ -613,19 +627,22 @@ enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, st
     }
     if (message.failed || asked.count > AUTHORS_MAX || asked.hops > HOPS)
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (!serve_may_read(node, peer->number))
+    if (!budget_may_read(node, peer->number))
         return GOSSIP_DATAGRAM_LIMITED;
     write_fixed(&report, request, 4);
     write_varint(&report, node->receipts.version);
     walk.page = set[SET_SIZE - 1] ^ records_hash(&node->records, node->crypto)[SET_SIZE - 1];
-    for (struct peer *member;
-         memcmp(set, records_hash(&node->records, node->crypto), SET_SIZE - 1) == 0 &&
-         *ret_error >= 0 && report.size + MEMBER_SIZE_MAX <= report.capacity &&
-         (member = next_member(node, peer, &walk)) != NULL;) {
+    has_same_records = memcmp(set, records_hash(&node->records, node->crypto), SET_SIZE - 1) == 0;
+    while (has_same_records && *ret_error >= 0 &&
+           report.size + MEMBER_SIZE_MAX <= report.capacity) {
+        struct peer *member = next_member(node, peer, &walk);
+
+        if (member == NULL)
+            break;
         if (!has_bit(message.data + message.offset, message.size - message.offset, walk.bit))
             continue;
         /* To compare two clocks costs about as much as to read them. */
-        serve_note_read(node, peer->number, 1024 + 64 * node->have.count);
+        budget_note_read(node, peer->number, 1024 + 64 * node->have.count);
         write_member(node, peer, member, &asked, &report);
         *ret_error = refresh(node, peer, member, &asked);
     }
@@ -690,6 +707,15 @@ static int note_holdings(struct gossip_node *node, const struct question *questi
     return error;
 }
 
+/* Whether a report that member was heard at heard_ms shows that the member still lives. */
+static bool is_news(const struct peer *member, uint64_t heard_ms)
+{
+    if (heard_ms <= most(member->reported.heard_ms, member->presence.heard_ms))
+        return false;
+    /* If we lost the member after that time, it may have died since, unless a peer has vouched. */
+    return heard_ms > member->presence.silent_ms || member->presence.vouched_ms != 0;
+}
+
 static int note_member(struct gossip_node *node, const struct peer *neighbour, struct peer *member,
                        const struct told *told)
 {
@@ -705,9 +731,9 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
     if (member->state == GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
     /* Word from that time may stem from a node that missed the warning, however late it comes. */
-    if (absence_settled_ms(node, member) > heard_ms)
-        fresh_ms = least(fresh_ms, absence_settled_ms(node, member) + node_periods(node, 10));
-    if (absence_settled_ms(node, member) > node->now_ms)
+    if (presence_settled_ms(node, member) > heard_ms)
+        fresh_ms = least(fresh_ms, presence_settled_ms(node, member) + node_periods(node, 10));
+    if (presence_settled_ms(node, member) > node->now_ms)
         reports_soon(node);
     absence_end(node, member, age_ms);
     if ((told->flags & IS_HEARD) == 0) {
@@ -721,10 +747,8 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
     /* Newer word may be on its way. Remove nobody whom a neighbour still counts as heard. */
     if (node->reports.surveying_ms > node->now_ms)
         absence_end(node, member, absence_limit_ms(node, &member->certificate) / 4 * 3);
-    /* Word from before we lost the member counts only if somebody has vouched for it since. */
-    if (heard_ms > most(reported->heard_ms, member->heard_ms) &&
-        (heard_ms > member->silent_ms || member->vouched_ms != 0)) {
-        bool is_first = !absence_is_indirect(node, member);
+    if (is_news(member, heard_ms)) {
+        bool is_first = !presence_is_reported(node, member);
 
         /* Word rests up to a round at each hop. A long way must not use up a short limit. */
         absence_end(node, member, least(age_ms, absence_limit_ms(node, &member->certificate) / 8));
@@ -780,4 +804,22 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
     if (*ret_error >= 0)
         *ret_error = send_question(node, peer); /* About the members that found no room. */
     return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+void reports_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+    const struct question *question;
+
+    if (peer == NULL)
+        return;
+    assert(peer->reported.heard_ms <= node->now_ms);
+    assert(peer->reported.informant < node->peers.count);
+    assert(peer->reported.heard_ms == 0 || peer->reported.informant != peer->number);
+    question = peer->reporter.question;
+    if (question == NULL || question->request == 0)
+        return;
+    assert(question->begun_ms <= peer->reporter.asked_ms);
+    assert(question->records <= node->records.count);
+    assert(question->hops <= HOPS);
 }

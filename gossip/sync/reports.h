@@ -1,11 +1,39 @@
 /*
- * Reports: a neighbour tells of members that this node does not hear: when they were last heard,
- * and which of the neighbour's events and records they have. A node passes on what it was told, so
- * chains of gateways work. It believes only word that is newer than what it has, so word that goes
- * round in a circle grows old.
+ * Reports: what a neighbour knows of the members that this node does not hear.
  *
- * A report is the neighbour's word, unsigned. A liar can make a node prune early. So the rule that
- * the only copy of an event stays needs a receipt.
+ * THE PROBLEM
+ *
+ * In a star, a line, or two sites with a gateway, most members never talk to each other. A node
+ * must still know whether such a member lives, or it would give the member up. It must also know
+ * which events the member has, or it could never prune. So it asks a neighbour, which answers from
+ * its own contact or from the reports that it has got. In this way news crosses any number of hops.
+ *
+ * THE STATES
+ *
+ * For each member, struct reported holds when some node last heard it, and which neighbour said so.
+ * That neighbour is the member's "informant".
+ *
+ *   No informant    We "explore": in each round we ask another neighbour about the member.
+ *   Reported        We ask the informant in each round, about once a minute. This state ends if
+ *                   the informant has lost the member, or has no newer news for 3.5 rounds.
+ *   Absent          Nobody has heard the member for longer than its limit (members/absence.h).
+ *                   We ask ever more rarely, at last every half hour.
+ *
+ * A node also asks between rounds if pruning or a writer waits for a member. Before it removes a
+ * silent member, it asks all neighbours: a "survey".
+ *
+ * THE RULES
+ *
+ *   1. A report carries the age of its news, and only newer news makes a member count as heard.
+ *      So news that travels in a circle cannot keep a dead member alive.
+ *   2. A member is never its own informant, and we do not tell an informant its own news.
+ *   3. A neighbour has at most one open question of ours, and only the answer to that counts.
+ *   4. A question names members by their place in a list that follows from the signed records. So
+ *      it is answered only if both nodes have the same records.
+ *   5. A report is unsigned, and a lying neighbour can make us prune early. So the only copy of an
+ *      event is kept until a receipt, not a report, confirms another copy.
+ *
+ * reports_check() asserts what rules 1 to 4 mean for the state.
  */
 #ifndef GOSSIP_REPORTS_H
 #define GOSSIP_REPORTS_H
@@ -27,10 +55,8 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t peer, str
 
 int reports_time(struct gossip_node *node);
 uint64_t reports_deadline(const struct gossip_node *node);
+void reports_check(const struct gossip_node *node, const struct sample *sample);
 void reports_clear(struct gossip_node *node);
-
-/* This neighbour hears other nodes than before, so it has the next turn to be asked. */
-void reports_ask_first(struct gossip_node *node, uint32_t neighbour);
 
 /* Call this when a neighbour falls silent. We may have missed its news that a member is back. */
 void reports_note_loss(struct gossip_node *node);

@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
@@ -60,7 +61,7 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
 
     /* The pause begins when we last heard the peer, or last began an exchange with it. */
     if (peer->number == node->turns.watched)
-        due = least(due, most(peer->asked_ms, peer->heard_ms) + pause);
+        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) + pause);
     if (peer_leans(peer) && peer->in_step_number != node->delivery)
         due = least(due, peer->asked_ms + node->options.period_ms);
     return most(due, flow_busy_until(node, peer));
@@ -73,6 +74,16 @@ static bool comes_before(const struct gossip_node *node, const struct peer *a, c
         return a->asked_ms < b->asked_ms;
     /* a.answers / (a.exchanges + 1) > b.answers / (b.exchanges + 1), without division. */
     return a->answers * (b->exchanges + 1) > b->answers * (a->exchanges + 1);
+}
+
+/* Whether a routine exchange with peer makes sense now. */
+static bool is_candidate(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer))
+        return false;
+    if (flow_busy_until(node, peer) > node->now_ms)
+        return false; /* The exchange would only wait behind the data that flows. */
+    return !presence_leaves_to_gateway(node, peer);
 }
 
 /* Chooses an alive peer without an open exchange by the configured strategy. Returns NO_PEER if
@@ -89,13 +100,11 @@ static uint32_t choose(struct gossip_node *node)
         uint32_t number = peers_met_from(&node->peers, node->turns.next_peer, i);
         const struct peer *peer = node->peers.items[number];
 
-        if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer) ||
-            flow_busy_until(node, peer) > node->now_ms || liveness_leaves_to_gateway(node, peer))
+        if (!is_candidate(node, peer))
             continue;
         candidates++;
-        if (chosen == NO_PEER || (at_random && random_below(&node->random, candidates) == 0) ||
-            (!at_random && node->options.choice != GOSSIP_CHOOSE_ROUND_ROBIN &&
-             comes_before(node, peer, node->peers.items[chosen])))
+        if (chosen == NO_PEER || (at_random ? random_below(&node->random, candidates) == 0
+                                            : comes_before(node, peer, node->peers.items[chosen])))
             chosen = number;
         if (node->options.choice == GOSSIP_CHOOSE_ROUND_ROBIN)
             break;
@@ -138,21 +147,6 @@ static int begin_period(struct gossip_node *node)
     }
     revocations_ask(node, CONFIRMED_AT_ONCE);
     return GOSSIP_OK;
-}
-
-void round_confirm(struct gossip_node *node, struct peer *peer)
-{
-    uint64_t due_ms = node->now_ms + peer_patience(peer);
-
-    if (peer->check_ms != 0 || liveness_leaves_to_gateway(node, peer))
-        return;
-    if (liveness_is_unheard(node, peer))
-        due_ms = node->now_ms;
-    else if (due_ms < peer->in_step_ms + node->options.period_ms)
-        due_ms = peer->in_step_ms + node->options.period_ms +
-                 random_below(&node->random, node->options.period_ms);
-    peer->check_ms = due_ms;
-    peer_stir(&node->peers, peer);
 }
 
 static int ask_the_wanted(struct gossip_node *node)

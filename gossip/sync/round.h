@@ -6,10 +6,6 @@
 
 #include "gossip/state/state.h"
 
-/* We push new events to peer, which may not get them from any other node. Plans an exchange that
- * shows whether they have arrived: soon, or at once if the peer was silent for long. */
-void round_confirm(struct gossip_node *node, struct peer *peer);
-
 /* Begins the exchanges that are due. NOMEM. */
 int round_time(struct gossip_node *node);
 uint64_t round_deadline(const struct gossip_node *node);

@@ -16,14 +16,10 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
-#include "gossip/sync/gap.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/window.h"
 
 enum {
-    /* With this many bytes waiting to be sent, we do not answer pulls. A pull of a few bytes asks
-     * for a whole window, and pulls may come faster than batches end. */
-    SENDING_MAX = 4 * GOSSIP_WINDOW_BYTES,
     /* An answer that flows is read in windows of at least this size, and ends after so many parts.
      */
     FLOW_READ = 65536,
@@ -243,7 +239,7 @@ static int cut_records_from(struct window *window, uint32_t peer, const uint8_t 
         error = window_add_record(window, records->items[place]);
     }
     window->node->peers.items[peer]->records_place = place;
-    serve_note_read(window->node, peer, bytes);
+    budget_note_read(window->node, peer, bytes);
     return error;
 }
 
@@ -284,6 +280,16 @@ int serve_nothing(struct gossip_node *node, uint32_t peer, uint64_t request)
                      wire_encode_part(&part, message, sizeof(message)));
 }
 
+int serve_pruned(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
+                 uint64_t seq)
+{
+    uint8_t message[GOSSIP_ID_SIZE + 8];
+
+    memcpy(message, author, GOSSIP_ID_SIZE);
+    put_fixed(message + GOSSIP_ID_SIZE, seq, 8);
+    return node_send(node, peer, MESSAGE_PRUNED, message, sizeof(message));
+}
+
 /* Tells the peer of the first event that it wants and we have pruned. */
 static int tell_pruned(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull)
 {
@@ -293,7 +299,7 @@ static int tell_pruned(struct gossip_node *node, uint32_t peer, const struct wir
 
         if (number != NO_AUTHOR && want->first <= node->authors.items[number]->stored.floor &&
             !author_is_contested(node->authors.items[number], want->first))
-            return gap_tell(node, peer, want->author, want->first);
+            return serve_pruned(node, peer, want->author, want->first);
     }
     return GOSSIP_OK;
 }
@@ -340,7 +346,7 @@ static int make_offers(struct gossip_node *node, uint32_t peer, const struct wir
             members_certificate(node, node->authors.items[author]->stored.key) == NULL)
             continue;
         *offer = (struct offer){.window = window, .author = author, .want = &pull->wants[i]};
-        spread_set_pruned(&node->peers.items[peer]->spread, author, false);
+        peer_set_declines_pushes(&node->peers.items[peer]->spread, author, false);
         offer->shows_all = memcmp(node->authors.items[author]->stored.key,
                                   node->peers.items[peer]->certificate.key, GOSSIP_KEY_SIZE) == 0;
         if (author_is_contested(node->authors.items[author], offer->want->last))
@@ -396,31 +402,6 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
     if (window->slice_count == 0)
         return serve_nothing(node, peer, pull->request);
     return send_slices(node, window, pull->request, &peer, 1);
-}
-
-bool serve_may_answer(const struct gossip_node *node)
-{
-    return node->batch.datagram_bytes < SENDING_MAX;
-}
-
-/* Bytes that were read for peer, less what the time since then has made good. */
-static uint64_t unearned(const struct gossip_node *node, uint32_t number)
-{
-    const struct peer *peer = node->peers.items[number];
-    uint64_t earned = (node->now_ms - peer->read_ms) * GOSSIP_ANSWERS_PER_SECOND / 1000;
-
-    return peer->read_bytes > earned ? peer->read_bytes - earned : 0;
-}
-
-bool serve_may_read(const struct gossip_node *node, uint32_t peer)
-{
-    return unearned(node, peer) < GOSSIP_ANSWERS_BYTES;
-}
-
-void serve_note_read(struct gossip_node *node, uint32_t peer, uint64_t bytes)
-{
-    node->peers.items[peer]->read_bytes = unearned(node, peer) + bytes;
-    node->peers.items[peer]->read_ms = node->now_ms;
 }
 
 int serve_record(struct gossip_node *node, uint32_t peer, const uint8_t *id, const uint8_t *bytes,
@@ -498,7 +479,7 @@ static int tell_unsealed(struct gossip_node *node, uint32_t peer, const struct w
 {
     for (size_t i = 0; i < pull->want_count; i++) {
         if (pull->wants[i].first <= pull->wants[i].last)
-            return gap_tell(node, peer, pull->wants[i].author, pull->wants[i].first);
+            return serve_pruned(node, peer, pull->wants[i].author, pull->wants[i].first);
     }
     return GOSSIP_OK;
 }
@@ -518,7 +499,7 @@ static int serve_window(struct gossip_node *node, const struct flow *flow, struc
         error = answer_pull(node, flow->peer->number, pull, &window);
     if (error >= 0 && flow->peer->has_left && window.slice_count == 0)
         error = tell_unsealed(node, flow->peer->number, pull);
-    serve_note_read(node, flow->peer->number, window.read_bytes);
+    budget_note_read(node, flow->peer->number, window.read_bytes);
     window_clear(&window);
     return error;
 }
@@ -547,7 +528,7 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
     struct wire_pull copy = *pull;
 
     /* The answer to request 0 waits like a push. */
-    if (!serve_may_answer(node) || !serve_may_read(node, number) ||
+    if (!budget_may_answer(node) || !budget_may_read(node, number) ||
         (pull->request == 0 && peer->flow != NULL && peer->flow->pushes > 0) ||
         (!flows && !flows_may_send(node)))
         return GOSSIP_DATAGRAM_LIMITED;
@@ -573,7 +554,7 @@ enum gossip_verdict serve_branch(struct gossip_node *node, uint32_t peer, const 
     bool has_gaps = want->gap_count > 0;
     int error;
 
-    if (!serve_may_answer(node) || !serve_may_read(node, peer))
+    if (!budget_may_answer(node) || !budget_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     *offer = (struct offer){.window = &window,
                             .author = authors_find(&node->authors, route->author),
@@ -588,7 +569,7 @@ enum gossip_verdict serve_branch(struct gossip_node *node, uint32_t peer, const 
     /* Of a longer run, the owner then asks for the gaps. */
     window.slice_count = (size_t)least(window.slice_count, ROUTED_PARTS);
     *ret_error = error < 0 ? error : send_slices(node, &window, 0, &peer, 1);
-    serve_note_read(node, peer, window.read_bytes);
+    budget_note_read(node, peer, window.read_bytes);
     window_clear(&window);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

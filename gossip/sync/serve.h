@@ -27,13 +27,6 @@ int serve_rest(struct gossip_node *node, uint32_t peer);
 int serve_push(struct gossip_node *node, uint32_t author, uint64_t first, size_t most,
                const uint32_t *peers, size_t count);
 
-/* Whether this batch has room for more answers. */
-bool serve_may_answer(const struct gossip_node *node);
-
-/* Whether this node may read more events to answer peer, and notes how many bytes it has read. */
-bool serve_may_read(const struct gossip_node *node, uint32_t peer);
-void serve_note_read(struct gossip_node *node, uint32_t peer, uint64_t bytes);
-
 /* Sends a record, or half a proof, that the peer has not asked for. NOMEM. */
 int serve_record(struct gossip_node *node, uint32_t peer, const uint8_t *id, const uint8_t *bytes,
                  size_t size);
@@ -43,5 +36,9 @@ int serve_cut(struct gossip_node *node, uint32_t peer, uint32_t author);
 
 /* Sends the empty answer to a pull. NOMEM. */
 int serve_nothing(struct gossip_node *node, uint32_t peer, uint64_t request);
+
+/* Tells peer that we have pruned this event, which it has asked for. NOMEM. */
+int serve_pruned(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
+                 uint64_t seq);
 
 #endif

@@ -6,13 +6,13 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/history/deliver.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
-#include "gossip/sync/liveness.h"
+#include "gossip/sync/relay.h"
 #include "gossip/sync/reports.h"
-#include "gossip/sync/round.h"
 #include "gossip/sync/serve.h"
 #include "gossip/sync/window.h"
 
@@ -41,34 +41,6 @@ enum {
      * Many would crowd the present members out of the list. */
     FORMER_LISTED = GOSSIP_SPREAD_IDS / 4,
 };
-
-bool spread_hears(const struct spread_peer *peer, const uint8_t node[GOSSIP_ID_SIZE])
-{
-    for (size_t i = 0; i < peer->id_count; i++) {
-        if (memcmp(peer->ids + i * GOSSIP_ID_SIZE, node, GOSSIP_ID_SIZE) == 0)
-            return peer->hears_only;
-    }
-    return !peer->hears_only;
-}
-
-/* Authors past the last bit share one with an earlier author. If a peer prunes one of them, it gets
- * no pushes of the other either, until it asks for events of one of them. */
-bool spread_is_pruned(const struct spread_peer *peer, uint32_t author)
-{
-    uint32_t bit = author % GOSSIP_SPREAD_AUTHORS;
-
-    return (peer->pruned[bit / 8] >> bit % 8 & 1) != 0;
-}
-
-void spread_set_pruned(struct spread_peer *peer, uint32_t author, bool is_pruned)
-{
-    uint32_t bit = author % GOSSIP_SPREAD_AUTHORS;
-
-    if (is_pruned)
-        peer->pruned[bit / 8] |= (uint8_t)(1U << bit % 8);
-    else
-        peer->pruned[bit / 8] &= (uint8_t) ~(1U << bit % 8);
-}
 
 /* How many peers a Spread message covers. listed() returns each of them. */
 static size_t listed_count(const struct gossip_node *node)
@@ -109,6 +81,23 @@ static uint64_t unheard(const struct gossip_node *node)
     return hears_few(node, heard) ? set + heard : set;
 }
 
+/* We push new events to peer, which may not get them from any other node. Plans an exchange that
+ * shows whether they have arrived: soon, or at once if the peer was silent for long. */
+static void plan_check(struct gossip_node *node, struct peer *peer)
+{
+    uint64_t due_ms = node->now_ms + peer_patience(peer);
+
+    if (peer->check_ms != 0 || presence_leaves_to_gateway(node, peer))
+        return;
+    if (presence_is_quiet(node, peer))
+        due_ms = node->now_ms;
+    else if (due_ms < peer->in_step_ms + node->options.period_ms)
+        due_ms = peer->in_step_ms + node->options.period_ms +
+                 random_below(&node->random, node->options.period_ms);
+    peer->check_ms = due_ms;
+    peer_stir(&node->peers, peer);
+}
+
 /* A peer has told us whom it hears. A node that it does not hear may be gone: if we have not heard
  * that node lately either, we ask it at once. Or the network is split, and the node has missed new
  * events: if we have delivered any since our last exchange with it, we ask it soon. */
@@ -126,9 +115,9 @@ static void check_missed(struct gossip_node *node, const struct spread_peer *tel
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state == GOSSIP_PEER_ALIVE &&
-            (peer->in_step_number != node->delivery || liveness_is_unheard(node, peer)) &&
-            !spread_hears(teller, peer->certificate.node))
-            round_confirm(node, peer);
+            (peer->in_step_number != node->delivery || presence_is_quiet(node, peer)) &&
+            !presence_peer_hears(teller, peer->certificate.node))
+            plan_check(node, peer);
     }
 }
 
@@ -145,7 +134,7 @@ static bool has_use(const struct gossip_node *node, const struct spread_peer *pe
         if (other->state == GOSSIP_PEER_ALIVE)
             continue;
         hears_all = false;
-        if (spread_hears(peer, other->certificate.node))
+        if (presence_peer_hears(peer, other->certificate.node))
             return true;
     }
     return hears_all;
@@ -169,7 +158,7 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
         memcpy(peer->ids, ids->data, ids->size);
         check_missed(node, peer);
         reports_soon_of_all(node);
-        reports_ask_first(node, number);
+        pace_explore_next(node, number);
         if (node->pace.tell_ms == UINT64_MAX && peer->told != unheard(node) && has_use(node, peer))
             node_hearing_changed(node);
     }
@@ -177,7 +166,7 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
         uint32_t author = authors_find(&node->authors, spread.prune);
 
         if (author != NO_AUTHOR)
-            spread_set_pruned(peer, author, true);
+            peer_set_declines_pushes(peer, author, true);
     }
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
@@ -246,7 +235,7 @@ int spread_tell_again(struct gossip_node *node, uint32_t number)
     struct spread_peer *peer = &node->peers.items[number]->spread;
     bool is_told;
 
-    if (peer->repeat == 0 || node->peers.items[number]->missed > 0)
+    if (peer->repeat == 0 || node->peers.items[number]->presence.missed > 0)
         return GOSSIP_OK;
     is_told = peer->has_news || has_use(node, peer);
     if (--peer->repeat == 0 && peer->told != UINT64_MAX)
@@ -259,7 +248,7 @@ void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOS
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && !spread_hears(&peer->spread, informant) &&
+        if (peer->state == GOSSIP_PEER_ALIVE && !presence_peer_hears(&peer->spread, informant) &&
             memcmp(peer->certificate.node, informant, GOSSIP_ID_SIZE) != 0) {
             peer->spread.told = UINT64_MAX; /* Differs from each set, so we tell it again. */
             peer->spread.has_news = true;
@@ -282,7 +271,7 @@ int spread_time(struct gossip_node *node)
 {
     uint64_t set;
 
-    if (!pace_takes_telling(node))
+    if (!pace_take_telling(node))
         return GOSSIP_OK;
     set = unheard(node);
     for (size_t at = 0; at < node->peers.met_count; at++) {
@@ -294,7 +283,7 @@ int spread_time(struct gossip_node *node)
             (peer->spread.told == 0 && !has_use(node, &peer->spread)))
             continue;
         /* The peer may be gone. We tell it once it has answered. */
-        if (peer->missed > 0) {
+        if (peer->presence.missed > 0) {
             node_hearing_changed(node);
             continue;
         }
@@ -317,8 +306,8 @@ uint64_t spread_deadline(const struct gossip_node *node)
 
 static bool are_apart(const struct peer *a, const struct peer *b)
 {
-    return !spread_hears(&a->spread, b->certificate.node) ||
-           !spread_hears(&b->spread, a->certificate.node);
+    return !presence_peer_hears(&a->spread, b->certificate.node) ||
+           !presence_peer_hears(&b->spread, a->certificate.node);
 }
 
 int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
@@ -357,8 +346,8 @@ static bool passes_on(const struct gossip_node *node, const struct author *autho
 {
     const struct peer *source = node->peers.items[author->source];
 
-    if (peer == source || peer->missed > 0 ||
-        spread_is_pruned(&peer->spread, author->stored.number) ||
+    if (peer == source || peer->presence.missed > 0 ||
+        peer_declines_pushes(&peer->spread, author->stored.number) ||
         memcmp(peer->certificate.key, author->stored.key, GOSSIP_KEY_SIZE) == 0)
         return false;
     return are_apart(source, peer);
@@ -403,8 +392,8 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
             continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
-            round_confirm(node, peer);
-        if (!flow_takes_push(node, peer))
+            plan_check(node, peer);
+        if (!flow_admit_push(node, peer))
             continue;
         receivers[count++] = peer->number;
         room = least(room, parts[i] == RELAY_FOR_GROUP ? 0 : flow_push_room(peer));

@@ -18,38 +18,6 @@
 
 struct gossip_node;
 
-/* What we know of one peer. All zero: the peer hears all nodes, and needs every author's events. */
-struct spread_peer {
-    /* What the peer has told us. */
-    uint8_t *ids; /* Room for GOSSIP_SPREAD_IDS, or NULL. */
-    size_t id_count;
-    bool hears_only; /* True: the peer hears only the nodes in ids. False: it hears all but them. */
-    uint8_t pruned[GOSSIP_SPREAD_AUTHORS / 8]; /* One bit for each author, by number. */
-
-    struct relay_peer relay;
-
-    /* What we have told the peer. */
-    uint64_t told;   /* XOR over the ids of the nodes that we did not hear then; 0: none. */
-    unsigned repeat; /* How many more exchanges repeat it, in case a message is lost. */
-    bool has_news;   /* A member is back: tell it, even if the peer has no other use for it. */
-};
-
-/* Own events that wait for the next push. A push of several events has only one signature, which
- * every receiver checks. All zero: nothing waits, and the next event is pushed at once. */
-struct spread_gathered {
-    uint32_t author;  /* The epoch that the events belong to. */
-    uint64_t first;   /* Seq of the first one; 0: none waits. */
-    uint64_t bytes;   /* Of all that wait. */
-    uint64_t next_ms; /* When the next push is due. */
-};
-
-/* Whether peer hears a node, by what peer has told us. */
-bool spread_hears(const struct spread_peer *peer, const uint8_t node[GOSSIP_ID_SIZE]);
-
-/* Whether peer gets the events of an author (by number) from other nodes. */
-bool spread_is_pruned(const struct spread_peer *peer, uint32_t author);
-void spread_set_pruned(struct spread_peer *peer, uint32_t author, bool is_pruned);
-
 /* Notes whom a peer hears, and which author's events it gets from others. */
 enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t peer, struct reader message,
                                    int *ret_error);

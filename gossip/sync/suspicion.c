@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
-#include "gossip/members/absence.h"
+#include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/addresses.h"
-#include "gossip/sync/liveness.h"
 
 enum {
     /* Nobody asks about a peer before it has missed two exchanges. So what the peer has said within
@@ -19,12 +19,6 @@ enum {
      * message. */
     GATHER_MS = 100,
     ASKED_AT_ONCE = 32,
-    /* How long we believe a node that says it hears a silent peer. We ask again at least every
-     * GOSSIP_HELLO_MAX_MS (greet.c), but the node that we ask then may not hear the peer. */
-    HEARD_BY_OTHERS_MS = 4 * GOSSIP_HELLO_MAX_MS,
-    /* The first answers come from nodes that may only be about to miss the peer themselves. In this
-     * time we ask five more times. */
-    FIRST_WORD_PERIODS = 30,
 };
 
 /* Collects the ids of the peers under this suspicion, as many as fit into one message. The others
@@ -37,9 +31,9 @@ static size_t collect(struct gossip_node *node, enum suspicion suspicion,
     for (size_t i = 0; i < node->peers.count && count < ASKED_AT_ONCE; i++) {
         struct peer *peer = node->peers.items[i];
 
-        if (peer->suspicion != suspicion)
+        if (peer->presence.suspicion != suspicion)
             continue;
-        peer->suspicion = SUSPICION_NONE;
+        peer_suspect(peer, SUSPICION_NONE);
         memcpy(ids[count++], peer->certificate.node, GOSSIP_ID_SIZE);
     }
     return count;
@@ -60,6 +54,13 @@ static uint32_t find_watcher(const struct peers *peers, const uint8_t id[GOSSIP_
     return NO_PEER;
 }
 
+/* Whether our path to peer is good enough to ask it about others. */
+static bool is_witness(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_ALIVE && peer->presence.missed == 0 &&
+           !presence_leaves_to_gateway(node, peer);
+}
+
 /* Asks up to limit peers about the peers that collect() finds. Starts at a random one. Also asks
  * the peer that we have joined, and the first suspect's watcher: behind NATs no other may be of
  * help. */
@@ -69,7 +70,7 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t
     const struct wire_addresses addresses = {
         .ask = {ids[0], collect(node, suspicion, ids) * GOSSIP_ID_SIZE}};
     uint8_t message[GOSSIP_PLAIN_MAX];
-    uint32_t join = liveness_find_join(node);
+    uint32_t join = presence_find_join(node);
     uint32_t watcher;
     size_t start;
     size_t size;
@@ -83,10 +84,9 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t
         uint32_t other = (uint32_t)((start + i) % node->peers.count);
         int error;
 
-        if (node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||
-            node->peers.items[other]->missed > 0 ||
-            (limit == 0 && other != join && other != watcher) ||
-            liveness_leaves_to_gateway(node, node->peers.items[other]))
+        if (!is_witness(node, node->peers.items[other]))
+            continue;
+        if (limit == 0 && other != join && other != watcher)
             continue;
         limit -= limit > 0;
         error = node_send(node, other, MESSAGE_ADDRESSES, message, size);
@@ -98,22 +98,22 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t
 
 static void plan_verdict(struct gossip_node *node, struct peer *peer, uint64_t due_ms)
 {
-    peer->verdict_ms = due_ms;
+    peer->presence.verdict_ms = due_ms;
     node->peers.verdict_ms = least(node->peers.verdict_ms, due_ms);
 }
 
 void suspicion_begin(struct gossip_node *node, struct peer *peer)
 {
-    if (peer->suspicion == SUSPICION_HEARD_OF)
+    if (peer->presence.suspicion == SUSPICION_HEARD_OF)
         return; /* Others already know, and told us. */
-    peer->suspicion = SUSPICION_BEGUN;
+    peer_suspect(peer, SUSPICION_BEGUN);
     plan_verdict(node, peer, node->now_ms + GATHER_MS);
 }
 
 void suspicion_confirm(struct gossip_node *node, struct peer *peer)
 {
-    peer->vouched_ms = peer->reported.fresh_ms = 0;
-    peer->suspicion = SUSPICION_CONFIRMING;
+    peer->presence.vouched_ms = peer->reported.fresh_ms = 0;
+    peer_suspect(peer, SUSPICION_CONFIRMING);
     plan_verdict(node, peer, node->now_ms + GATHER_MS);
 }
 
@@ -122,34 +122,33 @@ void suspicion_refute(struct gossip_node *node, struct peer *peer, const struct 
     if (peer->state != GOSSIP_PEER_SILENT)
         return;
     /* Versions that cannot search for records vouch first, and ask the peer afterwards. */
-    if (peer->vouched_ms == 0 || peer->guesser != NULL)
-        peer->guesser = teller->searches ? NULL : teller;
-    peer->vouched_ms = node->now_ms;
+    if (peer->presence.vouched_ms == 0 || peer->presence.guesser != NULL)
+        peer->presence.guesser = peer_can(teller, CAN_PROBE_BEFORE_VOUCHING) ? NULL : teller;
+    peer->presence.vouched_ms = node->now_ms;
 }
 
 uint32_t suspicion_guesser(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->state == GOSSIP_PEER_SILENT && peer->vouched_ms != 0 && peer->guesser != NULL &&
-                   peer->guesser->state == GOSSIP_PEER_ALIVE &&
-                   node->now_ms - peer->silent_ms < node_periods(node, FIRST_WORD_PERIODS)
-               ? peer->guesser->number
-               : NO_PEER;
+    const struct presence *presence = &peer->presence;
+
+    if (peer->state != GOSSIP_PEER_SILENT || presence->vouched_ms == 0 || presence->guesser == NULL)
+        return NO_PEER;
+    /* By now even an old node would have noticed a death, so its vouch is no longer a guess. */
+    if (node->now_ms - presence->silent_ms >= node_periods(node, EARLY_VOUCH_PERIODS))
+        return NO_PEER;
+    return presence->guesser->state == GOSSIP_PEER_ALIVE ? presence->guesser->number : NO_PEER;
 }
 
 bool suspicion_vouch(struct gossip_node *node, struct peer *other, uint32_t asker)
 {
-    size_t place = 0;
-
-    if (other->missed == 0 && node->now_ms - other->heard_ms < node_periods(node, FRESH_PERIODS))
+    if (other->presence.missed == 0 &&
+        node->now_ms - other->presence.heard_ms < node_periods(node, FRESH_PERIODS))
         return true;
-    if (liveness_leaves_to_gateway(node, other))
+    if (presence_leaves_to_gateway(node, other))
         return false;
-    while (place < other->asker_count && other->askers[place] != asker)
-        place++;
-    if (place == other->asker_count && place < ASKERS_KEPT)
-        other->askers[other->asker_count++] = asker;
-    if (other->missed == 0) {
-        other->suspicion = SUSPICION_HEARD_OF;
+    peer_add_asker(other, asker);
+    if (other->presence.missed == 0) {
+        peer_suspect(other, SUSPICION_HEARD_OF);
         peer_stir(&node->peers, other);
     }
     if (other->exchange == EXCHANGE_NONE)
@@ -161,8 +160,8 @@ int suspicion_note_answer(struct gossip_node *node, struct peer *peer)
 {
     int error = GOSSIP_OK;
 
-    while (peer->asker_count > 0 && error >= 0) {
-        uint32_t asker = peer->askers[--peer->asker_count];
+    while (peer->presence.asker_count > 0 && error >= 0) {
+        uint32_t asker = peer_take_asker(peer);
 
         if (node->peers.items[asker]->state == GOSSIP_PEER_ALIVE)
             error = addresses_vouch(node, asker, peer);
@@ -170,33 +169,12 @@ int suspicion_note_answer(struct gossip_node *node, struct peer *peer)
     return error;
 }
 
-static bool is_first_word(const struct gossip_node *node, const struct peer *peer)
-{
-    return peer->vouched_ms < peer->silent_ms + node_periods(node, 3);
-}
-
-/* Until when we believe the last node that has said that it hears the peer; 0: none has. */
-static uint64_t vouched_until(const struct gossip_node *node, const struct peer *peer)
-{
-    uint64_t ms = HEARD_BY_OTHERS_MS;
-
-    if (is_first_word(node, peer))
-        ms = least(ms, node_periods(node, FIRST_WORD_PERIODS));
-    return peer->vouched_ms == 0 ? 0 : peer->vouched_ms + ms;
-}
-
 void suspicion_renew(struct gossip_node *node, struct peer *peer)
 {
-    if (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX)
+    if (peer->state == GOSSIP_PEER_SILENT && peer->presence.verdict_ms != UINT64_MAX)
         suspicion_confirm(node, peer);
     else
-        peer->vouched_ms = 0;
-}
-
-bool suspicion_is_indirect(const struct gossip_node *node, const struct peer *peer)
-{
-    return (absence_is_indirect(node, peer) && absence_settled_ms(node, peer) <= node->now_ms) ||
-           (peer->state == GOSSIP_PEER_SILENT && node->now_ms < vouched_until(node, peer));
+        peer->presence.vouched_ms = 0;
 }
 
 /* Decides whether to report a peer as silent. If others hear the peer, decides again when their
@@ -205,22 +183,24 @@ static int judge(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
 
-    peer->verdict_ms = UINT64_MAX;
+    peer->presence.verdict_ms = UINT64_MAX;
     if (peer->state != GOSSIP_PEER_SILENT)
         return GOSSIP_OK;
     /* suspicion_time() asks the others now, and they ask the peer. */
-    if (peer->suspicion == SUSPICION_CONFIRMING) {
-        peer->verdict_ms = node->now_ms + (2 + liveness_extra_tries(node)) * peer_patience(peer);
+    if (peer->presence.suspicion == SUSPICION_CONFIRMING) {
+        peer->presence.verdict_ms =
+            node->now_ms + (2 + presence_extra_tries(node)) * peer_patience(peer);
         return GOSSIP_OK;
     }
-    if (suspicion_is_indirect(node, peer)) {
-        peer->verdict_ms = most(vouched_until(node, peer), peer->reported.fresh_ms);
+    if (presence_is_indirect(node, peer)) {
+        peer->presence.verdict_ms =
+            most(presence_vouched_until(node, peer), peer->reported.fresh_ms);
         return GOSSIP_OK;
     }
     if (peer->has_left)
         return GOSSIP_OK;
     /* In an idle cluster the first word can end before a report has newer news. */
-    if (peer->vouched_ms != 0 && is_first_word(node, peer)) {
+    if (peer->presence.vouched_ms != 0 && presence_is_vouched_early(node, peer)) {
         suspicion_confirm(node, peer);
         return judge(node, number);
     }
@@ -237,8 +217,8 @@ static bool is_ailing(const struct gossip_node *node)
 
     for (size_t i = 0; i < node->peers.count; i++) {
         alive += node->peers.items[i]->state == GOSSIP_PEER_ALIVE;
-        missed +=
-            node->peers.items[i]->state == GOSSIP_PEER_ALIVE && node->peers.items[i]->missed > 0;
+        missed += node->peers.items[i]->state == GOSSIP_PEER_ALIVE &&
+                  node->peers.items[i]->presence.missed > 0;
     }
     return missed * 4 > alive + 4;
 }
@@ -249,7 +229,7 @@ static int ask_about_all(struct gossip_node *node)
 
     return error < 0
                ? error
-               : ask_others(node, SUSPICION_CONFIRMING, WITNESSES + liveness_extra_tries(node));
+               : ask_others(node, SUSPICION_CONFIRMING, WITNESSES + presence_extra_tries(node));
 }
 
 int suspicion_time(struct gossip_node *node)
@@ -259,11 +239,11 @@ int suspicion_time(struct gossip_node *node)
     node->peers.verdict_ms = UINT64_MAX;
     for (uint32_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];
-        int error = peer->verdict_ms <= node->now_ms ? judge(node, i) : GOSSIP_OK;
+        int error = peer->presence.verdict_ms <= node->now_ms ? judge(node, i) : GOSSIP_OK;
 
         if (error < 0)
             return error;
-        node->peers.verdict_ms = least(node->peers.verdict_ms, peer->verdict_ms);
+        node->peers.verdict_ms = least(node->peers.verdict_ms, peer->presence.verdict_ms);
     }
     return ask_about_all(node);
 }
@@ -275,5 +255,5 @@ uint64_t suspicion_deadline(const struct gossip_node *node)
 
 void suspicion_check(const struct gossip_node *node, const struct sample *sample)
 {
-    assert(sample->peer == NULL || sample->peer->verdict_ms >= node->peers.verdict_ms);
+    assert(sample->peer == NULL || sample->peer->presence.verdict_ms >= node->peers.verdict_ms);
 }

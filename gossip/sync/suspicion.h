@@ -34,9 +34,6 @@ uint32_t suspicion_guesser(const struct gossip_node *node, const struct peer *pe
 bool suspicion_vouch(struct gossip_node *node, struct peer *other, uint32_t asker);
 int suspicion_note_answer(struct gossip_node *node, struct peer *peer);
 
-/* Whether others hear a peer that we do not hear. */
-bool suspicion_is_indirect(const struct gossip_node *node, const struct peer *peer);
-
 int suspicion_time(struct gossip_node *node);
 uint64_t suspicion_deadline(const struct gossip_node *node);
 void suspicion_check(const struct gossip_node *node, const struct sample *sample);

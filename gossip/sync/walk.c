@@ -17,18 +17,6 @@ enum {
     DIFFERING_MAX = GOSSIP_PLAIN_MAX / (2 + 16 * DIGEST_CHILD_SIZE) * 16,
 };
 
-static const uint8_t mark[] = {'t', 'r', 'e', 'e'};
-
-void walk_mark(uint8_t exchange[GOSSIP_NONCE_SIZE])
-{
-    memcpy(exchange + GOSSIP_NONCE_SIZE - sizeof(mark), mark, sizeof(mark));
-}
-
-bool walk_is_marked(const uint8_t exchange[GOSSIP_NONCE_SIZE])
-{
-    return memcmp(exchange + GOSSIP_NONCE_SIZE - sizeof(mark), mark, sizeof(mark)) == 0;
-}
-
 static int send(struct gossip_node *node, uint32_t peer, const struct wire_tree *tree)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];

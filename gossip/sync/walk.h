@@ -16,11 +16,6 @@
 
 struct gossip_node;
 
-/* Marks the nonce of an exchange: the node that begins it takes part in walks. The mark is not a
- * field, since 0.1.0 refuses unknown fields. 0.1.0 uses a random nonce. */
-void walk_mark(uint8_t exchange[GOSSIP_NONCE_SIZE]);
-bool walk_is_marked(const uint8_t exchange[GOSSIP_NONCE_SIZE]);
-
 /* Sends peer the hashes below the root. NOMEM. */
 int walk_begin(struct gossip_node *node, uint32_t peer, const uint8_t exchange[GOSSIP_NONCE_SIZE]);
 

@@ -830,6 +830,26 @@ static const char *const floor_reasons[FLOOR_REASONS] = {
     [REASON_IS_OBSERVER] = "observer",
 };
 
+static const char *const readiness_reasons[READINESS_REASONS] = {
+    [LACKING_PEER_AHEAD] = "lacking, peer ahead",
+    [LACKING_ONLY_STUCK_PEERS] = "lacking, only stuck peers",
+    [LACKING_MINORITY] = "lacking, minority",
+    [LACKING_NEVER_FILLED] = "lacking, never filled",
+    [UNDECIDED_PEER_AWAITED] = "undecided, peer awaited",
+    [UNDECIDED_NO_ANSWER] = "undecided, no answer",
+    [SO_FAR_ALONE] = "so far, alone",
+    [SO_FAR_PEER_REACHED] = "so far, peer reached",
+    [SO_FAR_WAITED_IN_VAIN] = "so far, waited in vain",
+    [SETTLED_ALL_REACHED] = "settled, all reached",
+    [SETTLED_SOURCE_REACHED] = "settled, source reached",
+    [FILLED_BY_SOURCE] = "filled, by source",
+    [FILLED_DESPITE_LIMITED] = "filled, despite limited",
+    [FILLED_ALL_IN_STEP] = "filled, all in step",
+    [FILLED_DRAINED] = "filled, drained",
+    [FILLED_NEW_CLUSTER] = "filled, new cluster",
+    [FILLED_ALONE] = "filled, alone",
+};
+
 /* The one function that knows every count: its name, and whether it is a sum or a maximum. */
 static void walk_coverage(struct campaign_coverage *coverage, const struct campaign_coverage *other,
                           campaign_count *show, void *context)
@@ -896,6 +916,10 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.refused_indexing, "refused: indexing");
     COUNT(world.table_saves, "saves of the index");
     COUNT(world.table_saves_failed, "of those, failed");
+    for (enum readiness_reason i = READINESS_NO_REASON + 1; i < READINESS_REASONS; i++) {
+        snprintf(name, sizeof(name), "readiness: %s", readiness_reasons[i]);
+        COUNT(world.verdicts[i], name);
+    }
     COUNT(checker.pruned, "retention: events pruned");
     COUNT(checker.pruned_past_absent, "retention: lacked by the absent");
     COUNT(checker.floors_taken, "retention: floors taken");

@@ -265,7 +265,7 @@ static bool remove_gone(struct campaign *campaign, unsigned node)
         return false;
     for (unsigned i = 0; i < world->count; i++) {
         if (world_takes_part(world, i) &&
-            world_gossip(world, i)->node->goals.readiness.stage == FILL_DONE)
+            world_gossip(world, i)->node->readiness.stage == FILL_DONE)
             return false;
     }
     for (unsigned i = 0; i < world->count; i++) {

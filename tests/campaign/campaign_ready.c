@@ -114,7 +114,7 @@ static bool is_only_full(struct gossip *gossip)
     struct gossip_room room = {.size = sizeof(room)};
 
     return gossip_room(gossip, &room) == GOSSIP_OK && room.is_full &&
-           gossip->node->goals.readiness.supply != SUPPLY_LACKING;
+           gossip->node->readiness.supply != SUPPLY_LACKING;
 }
 
 void ready_judge(struct campaign *campaign, unsigned number)

@@ -19,6 +19,8 @@
 #include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
+#include "gossip/publish/epoch.h"
 #include "gossip/publish/lineage.h"
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
@@ -435,7 +437,7 @@ static void open_gap(struct gossip_node *writer)
     carry(writer, n2, MESSAGE_PART);
     prune_all_but(n2, 0);
     lose_mail();
-    OK(gap_tell(n2, peer_of(n2, n1)->number, author_of(n2, writer)->stored.id, 2));
+    OK(serve_pruned(n2, peer_of(n2, n1)->number, author_of(n2, writer)->stored.id, 2));
     assert_int_equal(carry(n2, n1, MESSAGE_PRUNED), GOSSIP_DATAGRAM_ACCEPTED);
     n1->lasting.start.was_away = false;
     n1->wall_ms += ABSENT_MS / 2;
@@ -538,7 +540,7 @@ GUARD(floor_is_taken_only_for_a_reason)
         n1->space.is_read_only = why == READ_ONLY;
         assert_int_equal(comes_to_last_commit(), why < TAKEN);
         if (why >= TAKEN) {
-            assert_int_equal(gap_state(n1, giver),
+            assert_int_equal(lacks_gap(n1, giver),
                              why < NO_ROOM ? GOSSIP_GAP_IGNORED : GOSSIP_GAP_WAITING);
             continue;
         }
@@ -563,9 +565,9 @@ GUARD(trust_is_for_one_gap_and_one_process)
     open_gap(n3);
     assert_false(comes_to_last_commit());
     assert_true(gap_trust(n1, giver));
-    assert_int_equal(gap_state(n1, giver), GOSSIP_GAP_WAITING);
+    assert_int_equal(lacks_gap(n1, giver), GOSSIP_GAP_WAITING);
     giver->state = GOSSIP_PEER_SILENT;
-    assert_int_equal(gap_state(n1, giver), GOSSIP_GAP_NONE);
+    assert_int_equal(lacks_gap(n1, giver), GOSSIP_GAP_NONE);
     peer_set_boot(giver, giver->boot_id + 1, 0);
     assert_false(giver->holdings.gap.is_trusted);
 }
@@ -682,13 +684,13 @@ GUARD(word_of_pruned_events_is_checked)
     }
 
     /* Other peers get some time to bring the events. */
-    assert_int_equal(gap_state(n1, peer_of(n1, n2)), GOSSIP_GAP_WAITING);
+    assert_int_equal(lacks_gap(n1, peer_of(n1, n2)), GOSSIP_GAP_WAITING);
     pass(n1, 2 * n1->options.period_ms);
     OK(gap_time(n1));
     assert_int_equal(count_sent(n1, n2, MESSAGE_PAGE_ASK), 0);
     put(n2, NULL);
     carry(n2, n1, MESSAGE_PART);
-    assert_int_equal(gap_state(n1, peer_of(n1, n2)), GOSSIP_GAP_NONE);
+    assert_int_equal(lacks_gap(n1, peer_of(n1, n2)), GOSSIP_GAP_NONE);
 }
 
 GUARD(floor_that_is_needed_no_more_is_dropped)
@@ -732,7 +734,7 @@ GUARD(floor_whose_export_has_failed_is_not_saved)
     assert_true(comes_to_last_commit());
     gap_postpone(n1);
     assert_false(gap_has_work(n1));
-    assert_int_equal(gap_state(n1, peer_of(n1, n2)), GOSSIP_GAP_UNSAVED);
+    assert_int_equal(lacks_gap(n1, peer_of(n1, n2)), GOSSIP_GAP_UNSAVED);
 }
 
 GUARD(new_authors_of_a_floor_count_in_their_budget)
@@ -822,11 +824,11 @@ GUARD(only_an_own_fork_below_a_floor_opens_a_gap)
         peer->holdings.flags |= why == NO_FLOOR ? 0 : RECEIPT_HAS_FLOOR;
         OK(gap_review(n1, peer->number));
         assert_int_equal(n1->gap != NULL, why == OWN_FORK);
-        assert_int_equal(gap_state(n1, peer), why == OWN_FORK          ? GOSSIP_GAP_WAITING
+        assert_int_equal(lacks_gap(n1, peer), why == OWN_FORK          ? GOSSIP_GAP_WAITING
                                               : why == FORK_OF_ANOTHER ? GOSSIP_GAP_FORKED
                                                                        : GOSSIP_GAP_NONE);
         peer->holdings.differs.seq = 0;
-        assert_int_equal(gap_state(n1, peer), GOSSIP_GAP_NONE);
+        assert_int_equal(lacks_gap(n1, peer), GOSSIP_GAP_NONE);
     }
 }
 
@@ -1118,7 +1120,7 @@ GUARD(packed_page_does_not_grow_without_bound)
         }
         end_page(&page, QUERY_KEPT);
         give(&page);
-        assert_int_equal(gap_state(n1, peer_of(n1, n2)),
+        assert_int_equal(lacks_gap(n1, peer_of(n1, n2)),
                          is_over ? GOSSIP_GAP_WAITING : GOSSIP_GAP_IGNORED);
         roster_clear(&roster);
         free(honest.data);
@@ -1618,7 +1620,7 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
 
     take = read_authors();
     assert_int_equal(take_accept(n1, take), 1);
-    OK(amnesia_found(n1, GOSSIP_EVIDENCE_EVENTS));
+    OK(epoch_note_evidence(n1, GOSSIP_EVIDENCE_EVENTS));
     work(take);
     page = open_page(&(struct query){.kind = QUERY_KEPT});
     item = item_of(&page, 1);

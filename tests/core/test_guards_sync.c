@@ -8,6 +8,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/publish/publish.h"
 #include "gossip/members/lacks.h"
@@ -25,6 +26,7 @@
 #include "gossip/sync/receive.h"
 #include "gossip/sync/reports.h"
 #include "gossip/sync/serve.h"
+#include "gossip/sync/spread.h"
 #include "gossip/sync/suspicion.h"
 
 enum { REQUEST = 7 };
@@ -232,8 +234,8 @@ GUARD(busy_flow_excuses_a_silent_peer_only_for_a_while)
     peer = peer_of(n1, n2);
     assert_int_equal(flow_busy_until(n1, peer), 0);
     begin_answer(1);
-    assert_in_range(flow_busy_until(n1, peer), peer->heard_ms + 1,
-                    peer->heard_ms + 3 * n1->options.period_ms);
+    assert_in_range(flow_busy_until(n1, peer), peer->presence.heard_ms + 1,
+                    peer->presence.heard_ms + 3 * n1->options.period_ms);
     peer->flow->probes = 2;
     peer->pull.open = true;
     peer->pull.brought = false;
@@ -281,12 +283,12 @@ GUARD(peer_that_never_acks_costs_a_bounded_amount)
     flow = begin_answer(0);
 
     /* Pushes stop after a window in the network and one that waits. */
-    for (size_t i = 0; i < 200 && flow_takes_push(n1, peer); i++)
+    for (size_t i = 0; i < 200 && flow_admit_push(n1, peer); i++)
         OK(flow_add_part(n1, peer, 0, false, large));
     assert_in_range(count_sent(n1, n2, MESSAGE_PART), 1, WINDOW_OPEN / large.size + 1);
     assert_true(peer_wants_exchange(peer));
     assert_null(flow->waiting.first);
-    assert_false(flow_takes_push(n1, peer));
+    assert_false(flow_admit_push(n1, peer));
 
     /* A chunk waits once, and only so many wait. */
     for (uint64_t name = 0; name < 1000; name++) {
@@ -754,7 +756,7 @@ GUARD(pulls_wait_for_their_limits)
         if (why == BATCH_IS_FULL)
             n1->batch.datagram_bytes = 4 * GOSSIP_WINDOW_BYTES;
         if (why == HAS_READ_TOO_MUCH)
-            serve_note_read(n1, peer->number, GOSSIP_ANSWERS_BYTES);
+            budget_note_read(n1, peer->number, GOSSIP_ANSWERS_BYTES);
         if (why == FLOWS_AT_ITS_RATE || why >= RATE_IS_USED)
             n1->flows.rate_us = (n1->now_ms + 1) * 1000;
         if (why == FLOWS_ARE_FULL)
@@ -779,7 +781,7 @@ GUARD(later_windows_wait_for_the_same_limits)
         if (why == BATCH_IS_FULL)
             n1->batch.datagram_bytes = 4 * GOSSIP_WINDOW_BYTES;
         if (why == HAS_READ_TOO_MUCH)
-            serve_note_read(n1, flow->peer->number, GOSSIP_ANSWERS_BYTES);
+            budget_note_read(n1, flow->peer->number, GOSSIP_ANSWERS_BYTES);
         if (why == FLOWS_ARE_FULL)
             n1->flows.bytes = GOSSIP_FLOWS_BYTES;
         flow->peer->read_bytes *= why == HAS_READ_TOO_MUCH;
@@ -845,19 +847,19 @@ GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
     put(n2, NULL);
     mark = goals_mark(n1);
     carry(n2, n1, MESSAGE_DIGEST);
-    assert_false(goals_is_reached(n1, peer, mark));
+    assert_false(goals_pursue(n1, peer, mark));
     assert_true(peer_wants_exchange(peer));
     n1->goals.has_caught_up = false;
     exchange(n1, n2);
-    assert_false(goals_is_reached(n1, peer, mark));
+    assert_false(goals_pursue(n1, peer, mark));
     assert_false(n1->goals.has_caught_up);
     carry(n2, n1, MESSAGE_PART);
-    assert_true(goals_is_reached(n1, peer, mark));
+    assert_true(goals_pursue(n1, peer, mark));
     assert_true(n1->goals.has_caught_up);
     mark = goals_mark(n1);
-    assert_false(goals_is_reached(n1, peer, mark));
+    assert_false(goals_pursue(n1, peer, mark));
     exchange(n1, n2);
-    assert_true(goals_is_reached(n1, peer, mark));
+    assert_true(goals_pursue(n1, peer, mark));
 }
 
 GUARD(exchange_shows_who_lacks_what)
@@ -890,7 +892,7 @@ GUARD(lists_of_a_goal_must_leave_no_hole)
         peer->in_step = false;
         OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[1]}));
         OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[0]}));
-        assert_false(goals_is_reached(n1, peer, mark));
+        assert_false(goals_pursue(n1, peer, mark));
         peer->boot_id += why == RESTARTED;
         if (why == WITHOUT_END) {
             peer->goal.count = GOSSIP_CONTEXT_ENTRIES_MAX + 1;
@@ -900,7 +902,7 @@ GUARD(lists_of_a_goal_must_leave_no_hole)
         }
         OK(goals_note_answer(n1, peer, 1, &rest));
         assert_int_equal(peer->goal.is_listed, why == WHOLE);
-        assert_int_equal(goals_is_reached(n1, peer, mark), why == WHOLE);
+        assert_int_equal(goals_pursue(n1, peer, mark), why == WHOLE);
     }
 }
 
@@ -918,7 +920,7 @@ GUARD(goal_is_reached_over_several_lists)
     }
     lose_mail();
     mark = goals_mark(n1);
-    assert_false(goals_is_reached(n1, peer, mark));
+    assert_false(goals_pursue(n1, peer, mark));
     for (size_t i = 0; i < 4 && !(peer->goal.is_listed && peer->goal.mark == mark); i++) {
         peer_of(n2, n1)->list_place = 0;
         exchange(n1, n2);
@@ -956,7 +958,7 @@ GUARD(broken_list_reaches_no_goal)
     assert_int_equal(answer_with((struct wire_list){.present = true, .entries = {zeros, 3}},
                                  (struct wire_list){0}),
                      GOSSIP_DATAGRAM_MALFORMED);
-    assert_false(goals_is_reached(n1, peer_of(n1, n2), mark));
+    assert_false(goals_pursue(n1, peer_of(n1, n2), mark));
 }
 
 GUARD(node_that_lacks_most_records_asks_for_a_range_if_there_is_room)
@@ -1137,7 +1139,7 @@ GUARD(neighbour_reports_only_what_it_knows)
         known->holdings.is_known = why != NO_CLOCK;
         if (why >= SILENT && why != OTHER_MEMBERS) {
             known->state = GOSSIP_PEER_SILENT;
-            known->heard = why != NEVER_HEARD;
+            known->presence.heard = why != NEVER_HEARD;
             pass(n2, why == NEVER_HEARD ? 0 : STORY_HOUR_MS / 2);
         }
         if (why == TOLD_BY_ASKER)
@@ -1149,7 +1151,7 @@ GUARD(neighbour_reports_only_what_it_knows)
         /* Only the second question names authors. */
         hear_report();
         hear_report();
-        assert_int_equal(absence_is_indirect(n1, member), why < HEARD);
+        assert_int_equal(presence_is_reported(n1, member), why < HEARD);
         assert_int_equal(member->holdings.is_reported, why < HEARD);
         assert_int_equal(reports_survey(n1),
                          why == OTHER_MEMBERS ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK);
@@ -1222,7 +1224,7 @@ GUARD(empty_pull_at_a_gap_hurries_no_exchange)
         memcpy(need.author, n2->authors.ids[n2->self], GOSSIP_ID_SIZE);
         lose_mail();
         if (is_pruned) {
-            OK(gap_tell(n2, peer_of(n2, n1)->number, need.author, 2));
+            OK(serve_pruned(n2, peer_of(n2, n1)->number, need.author, 2));
             assert_int_equal(carry(n2, n1, MESSAGE_PRUNED), GOSSIP_DATAGRAM_ACCEPTED);
         }
         peer->exchange = EXCHANGE_NONE;
@@ -1329,7 +1331,7 @@ GUARD(word_that_is_passed_on_stays_as_old_as_it_is)
     known->holdings.seems_old = true;
     known->holdings.version = 0;
     hear_report();
-    assert_true(absence_is_indirect(n1, member));
+    assert_true(presence_is_reported(n1, member));
     assert_in_range(absence_ms(n1, member), STORY_MINUTE_MS, STORY_MINUTE_MS + 3 * AGE_UNIT_MS);
     assert_int_equal(member->reported.boot, 77);
     assert_int_equal(holdings_hold(n1, member), GOSSIP_HOLD_OLD);
@@ -1347,7 +1349,7 @@ GUARD(each_report_is_of_the_member_that_was_asked_about)
 
         give_certificate(n2, &member->certificate);
         n1->peers.items[1 + i]->has_left = i % 10 == 0;
-        n2->peers.items[1 + i]->heard = true;
+        n2->peers.items[1 + i]->presence.heard = true;
         n2->peers.items[1 + i]->absence.before_ms = (1 + i) * STORY_HOUR_MS * 1000;
         n1->peers.items[1 + i]->absence.before_ms = UINT64_MAX / 2;
         n2->peers.items[1 + i]->holdings.version = RECEIPT_VERSION_MASK;
@@ -1380,7 +1382,7 @@ GUARD(members_that_have_left_crowd_nobody_out_of_reports)
     }
     lose_n3();
     hear_report();
-    assert_true(absence_is_indirect(n1, peer_of(n1, n3)));
+    assert_true(presence_is_reported(n1, peer_of(n1, n3)));
     OK(reports_survey(n1));
 }
 
@@ -1450,14 +1452,15 @@ GUARD(first_word_of_a_member_that_was_just_heard_counts_briefly)
 
     halt(3);
     member = lose_n3();
-    member->heard_ms = n1->now_ms;
+    member->presence.heard_ms = n1->now_ms;
     ask_about_n3();
     report(n2, (uint8_t[]){IS_HEARD, 0, 1}, 3);
-    assert_true(absence_is_indirect(n1, member));
-    assert_false(suspicion_is_indirect(n1, member));
-    assert_int_equal(member->reported.fresh_ms, member->heard_ms + 40 * n1->options.period_ms);
+    assert_true(presence_is_reported(n1, member));
+    assert_false(presence_is_indirect(n1, member));
+    assert_int_equal(member->reported.fresh_ms,
+                     member->presence.heard_ms + 40 * n1->options.period_ms);
     suspicion_confirm(n1, member);
-    assert_false(absence_is_indirect(n1, member));
+    assert_false(presence_is_reported(n1, member));
 }
 
 GUARD(report_counts_only_as_the_answer_to_our_question)
@@ -1516,8 +1519,8 @@ GUARD(word_of_a_neighbour_ends)
         member = lose_n3();
         ask_about_n3();
         report(n2, (uint8_t[]){IS_HEARD | HAS_EVENTS, 0, 1}, 3);
-        assert_true(absence_is_indirect(n1, member));
-        assert_true(suspicion_is_indirect(n1, member));
+        assert_true(presence_is_reported(n1, member));
+        assert_true(presence_is_indirect(n1, member));
         ask_about_n3();
         report(
             n2,
@@ -1528,7 +1531,7 @@ GUARD(word_of_a_neighbour_ends)
         if (why == WORD_IS_OLD)
             pass(n1, 4 * STORY_MINUTE_MS);
         assert_int_equal(reported_of(n1), why >= HEARD_NO_MORE);
-        assert_int_equal(absence_is_indirect(n1, member), why == RESTART_IS_REPORTED);
+        assert_int_equal(presence_is_reported(n1, member), why == RESTART_IS_REPORTED);
     }
 }
 
@@ -1645,7 +1648,7 @@ GUARD(question_for_reports_is_checked)
         memcpy(question + 4, n1->records.hash, 8);
         asker->read_bytes = 0;
         if (why == HAS_READ_TOO_MUCH)
-            serve_note_read(n1, asker->number, GOSSIP_ANSWERS_BYTES);
+            budget_note_read(n1, asker->number, GOSSIP_ANSWERS_BYTES);
 
         assert_int_equal(tell(n2, n1, MESSAGE_REPORT_ASK, question,
                               sizeof(question) - (why == CUT_SHORT ? 2 : 0)),
@@ -1690,7 +1693,7 @@ GUARD(member_that_misses_exchanges_is_not_reported_as_just_heard)
     halt(3);
     member = lose_n3();
     pass(n2, STORY_MINUTE_MS);
-    peer_of(n2, n3)->missed = 1;
+    peer_of(n2, n3)->presence.missed = 1;
     hear_report();
     assert_in_range(absence_ms(n1, member), STORY_MINUTE_MS, 2 * STORY_MINUTE_MS);
 }
@@ -1826,7 +1829,7 @@ static size_t count_asks(size_t rounds)
 {
     size_t count = 0;
 
-    n1->greeter.addresses_interval_ms = GOSSIP_HELLO_MAX_MS;
+    n1->pace.addresses_interval_ms = GOSSIP_HELLO_MAX_MS;
     for (size_t i = 0; i < rounds; i++) {
         lose_mail();
         OK(addresses_ask(n1));
@@ -2030,10 +2033,9 @@ GUARD(fork_is_no_empty_promise)
                     author_of(n1, why == OWN_FORK || why == OLD_OWN_FORK ? n1 : n2)->stored.number,
                     2});
         pass(n1, why == NEW_FORK ? 0 : (why == OLD_OWN_FORK ? 31 : 5) * STORY_MINUTE_MS);
-        n1->goals.readiness.supply = SUPPLY_LACKING;
+        n1->readiness.supply = SUPPLY_LACKING;
         OK(readiness_time(n1));
-        assert_int_equal(n1->goals.readiness.supply,
-                         why >= OWN_FORK ? SUPPLY_LACKING : SUPPLY_SETTLED);
+        assert_int_equal(n1->readiness.supply, why >= OWN_FORK ? SUPPLY_LACKING : SUPPLY_SETTLED);
     }
 }
 
@@ -2068,9 +2070,9 @@ GUARD(only_reached_members_outvote_a_fork)
         if (why != ONLY_HEARD_BY_N3)
             OK(gossip_vclock_set(&n1->peers.items[3]->holdings.clock,
                                  author_of(n1, n2)->stored.number, 1));
-        n1->goals.readiness.supply = SUPPLY_LACKING;
+        n1->readiness.supply = SUPPLY_LACKING;
         OK(readiness_time(n1));
-        assert_int_equal(n1->goals.readiness.supply,
+        assert_int_equal(n1->readiness.supply,
                          why == CONFIRMED_TO_N3 ? SUPPLY_SETTLED : SUPPLY_LACKING);
     }
 }
@@ -2142,10 +2144,10 @@ GUARD(first_node_stops_serving_at_an_answer_with_more)
     lose_mail();
     peer_of(n1, n2)->goal.reached = 0;
     peer_of(n1, n2)->stage = FILL_UNKNOWN;
-    n1->goals.readiness = (struct readiness){FILL_NEW, FILL_NEW, SUPPLY_SO_FAR};
+    n1->readiness = (struct readiness){FILL_NEW, FILL_NEW, SUPPLY_SO_FAR};
     exchange(n1, n2);
     OK(readiness_time(n1));
-    assert_int_equal(n1->goals.readiness.supply, SUPPLY_LACKING);
+    assert_int_equal(n1->readiness.supply, SUPPLY_LACKING);
 }
 
 GUARD(limited_member_cannot_feign_a_nat)

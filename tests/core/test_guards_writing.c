@@ -191,7 +191,7 @@ GUARD(author_learns_of_its_events_that_are_held_back)
     size_t size;
 
     halt(3);
-    OK(amnesia_ask(n1, peer_of(n1, n2)->number));
+    OK(epoch_ask(n1, peer_of(n1, n2)->number));
     message = last_sent(n1, n2, MESSAGE_HASHES_ASK);
     size = message.size;
     memcpy(question, message.data, size);
@@ -222,7 +222,7 @@ GUARD(node_without_events_asks_for_its_first)
     struct reader message;
 
     halt_with(&(struct world_options){.nodes = 2});
-    OK(amnesia_ask(n1, 0));
+    OK(epoch_ask(n1, 0));
     message = last_sent(n1, n2, MESSAGE_HASHES_ASK);
     assert_true(wire_decode_hashes_ask(&n1->arena, message.data, message.size, &ask));
     assert_int_equal(ask.seqs.size, 8);
@@ -1095,11 +1095,11 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
         halt(2);
         n1 = reload(n1);
         n1->amnesia.start = START_OVER;
-        n1->goals.readiness.is_offline = why == WAS_OFFLINE;
-        n1->goals.readiness.supply = why == WAS_OFFLINE ? SUPPLY_SETTLED : SUPPLY_LACKING;
+        n1->readiness.is_offline = why == WAS_OFFLINE;
+        n1->readiness.supply = why == WAS_OFFLINE ? SUPPLY_SETTLED : SUPPLY_LACKING;
         peer_of(n1, n2)->absence.was_in_step = false;
         if (why != NOT_SET_BACK)
-            OK(amnesia_found(n1, GOSSIP_EVIDENCE_BOOT));
+            OK(epoch_note_evidence(n1, GOSSIP_EVIDENCE_BOOT));
         put(n1, NULL);
         author_note_confirmed(author_of(n1, n1), author_of(n1, n1)->stored.have);
         commit(n1);
@@ -1108,11 +1108,11 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
                                                    halted_world->cluster, &identity),
                              GOSSIP_ERR_SET_BACK);
         peer_of(n1, n2)->absence.was_in_step = why == IN_STEP;
-        n1->goals.readiness.is_offline = false;
+        n1->readiness.is_offline = false;
         if (why == ONLY_OBSERVERS)
             peer_of(n1, n2)->stage = FILL_NEVER;
         if (why == SETTLED)
-            n1->goals.readiness.supply = SUPPLY_SETTLED;
+            n1->readiness.supply = SUPPLY_SETTLED;
         commit(n1);
         assert_int_equal(n1->amnesia.alone_seq, 0);
     }

@@ -177,12 +177,13 @@ static void test_firewall(void **state)
 
         for (size_t j = 0; j < 2; j++)
             assert_int_equal(peers_add(&peers, &certificates[j], &number), GOSSIP_OK);
-        peers.items[0]->silent_ms = SILENT_MS;
-        peers.items[0]->quiet_ms = cases[i].quiet_ms;
-        peers.items[1]->silent_ms = cases[i].other_silent_ms;
+        peers.items[0]->presence.silent_ms = SILENT_MS;
+        peers.items[0]->presence.quiet_ms = cases[i].quiet_ms;
+        peers.items[1]->presence.silent_ms = cases[i].other_silent_ms;
         peers_note_firewall(&peers, peers.items[0]);
-        if (peers.items[0]->keep_ms != cases[i].keep_ms)
-            fail_msg("case %zu: kept open every %u ms", i, (unsigned)peers.items[0]->keep_ms);
+        if (peers.items[0]->presence.keep_ms != cases[i].keep_ms)
+            fail_msg("case %zu: kept open every %u ms", i,
+                     (unsigned)peers.items[0]->presence.keep_ms);
         peers_clear(&peers);
     }
 }

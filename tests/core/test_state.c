@@ -70,7 +70,7 @@ static void break_rule(int rule)
         peer->has_boot = false;
         break;
     case 4:
-        peer->verdict_ms = n1->now_ms;
+        peer->presence.verdict_ms = n1->now_ms;
         break;
     case 5:
         n1->inquiries = (struct inquiries){.items = {{.low = 1, .high = 1}}, .count = 1};

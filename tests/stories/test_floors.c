@@ -14,6 +14,7 @@
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
+#include "gossip/publish/epoch.h"
 #include "gossip/retention.h"
 #include "gossip/values.h"
 #include "tests/support/story_values.h"
@@ -767,7 +768,7 @@ static void authors_have_a_budget(struct story *story)
     for (unsigned i = 0; i < 12; i++) {
         world_run(world, 20 * STORY_SECOND_MS);
         story_puts(world, 0, "V");
-        assert_int_equal(amnesia_found(world_gossip(world, 0)->node, GOSSIP_EVIDENCE_EVENTS),
+        assert_int_equal(epoch_note_evidence(world_gossip(world, 0)->node, GOSSIP_EVIDENCE_EVENTS),
                          GOSSIP_OK);
     }
     world_run(world, 5 * STORY_MINUTE_MS); /* A node that was set back waits for members. */

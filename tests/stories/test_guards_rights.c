@@ -315,7 +315,7 @@ GUARD(renewed_key_works_where_it_is_new, WORLD_MEMORY)
 static void set_silent(const struct gossip *gossip, struct peer *peer, uint64_t ms)
 {
     peer->state = GOSSIP_PEER_SILENT;
-    peer->heard_ms = peer->vouched_ms = peer->reported.fresh_ms = 0;
+    peer->presence.heard_ms = peer->presence.vouched_ms = peer->reported.fresh_ms = 0;
     peer->absence.before_ms = ms;
     peer->absence.since_ms = gossip->node->now_ms;
 }
@@ -346,7 +346,7 @@ static void who_counts_as_silent(struct story *story)
     guest->has_left = true;
     assert_int_equal(count_silent(gossip, 0), 0);
     guest->has_left = false;
-    guest->vouched_ms = gossip->node->now_ms;
+    guest->presence.vouched_ms = gossip->node->now_ms;
     assert_int_equal(count_silent(gossip, 0), 0);
     guest->state = GOSSIP_PEER_ALIVE;
     assert_int_equal(count_silent(gossip, 0), 0);
@@ -364,7 +364,7 @@ static void who_counts_for_a_majority(struct story *story)
     set_silent(gossip, lasting, 0);
     guest->state = GOSSIP_PEER_ALIVE;
     assert_false(expiry_hears_most(gossip->node));
-    lasting->vouched_ms = gossip->node->now_ms;
+    lasting->presence.vouched_ms = gossip->node->now_ms;
     assert_true(expiry_hears_most(gossip->node));
     set_silent(gossip, lasting, 0);
     lasting->has_left = true;
@@ -600,7 +600,7 @@ static void node_knows_that_it_lacks_values(struct story *story)
     assert_false(health_at(gossip, 1).lacks_values);
     assert_int_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);
     assert_int_equal(health_at(gossip, 1).progress, GOSSIP_PROGRESS_UNHEARD);
-    peer->vouched_ms = node->now_ms;
+    peer->presence.vouched_ms = node->now_ms;
     assert_int_not_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);
     story_end(story);
 }

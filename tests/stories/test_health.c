@@ -147,7 +147,7 @@ static bool is_long_quiet(struct world *world, unsigned other)
     const struct gossip_node *node = world_gossip(world, 0)->node;
     uint32_t peer = peers_find_key(&node->peers, world_identity(world, other)->key);
 
-    return node->now_ms - node->peers.items[peer]->heard_ms >= KEEP_LEAST_MS;
+    return node->now_ms - node->peers.items[peer]->presence.heard_ms >= KEEP_LEAST_MS;
 }
 
 /* A way of n1 closes while it is unused. The others hear both ends. */

@@ -214,7 +214,7 @@ static void claims_stop_no_new_cluster(struct story *story)
     world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS | 1U << WRONG_CLAIMS,
                                                  .every_ms = 200});
     world_run(world, 20 * STORY_SECOND_MS);
-    assert_int_equal(world_gossip(world, OFFICE)->node->goals.readiness.stage, FILL_BEGUN);
+    assert_int_equal(world_gossip(world, OFFICE)->node->readiness.stage, FILL_BEGUN);
     for (unsigned i = 0; i < story->seed % 3; i++)
         world_add(world);
     if (world_nodes(world) == 3) {

@@ -15,6 +15,7 @@
 #include "gossip/format/identity.h"
 #include "gossip/library/admit.h"
 #include "gossip/library/service.h"
+#include "gossip/members/presence.h"
 #include "gossip/membership.h"
 
 #define SECONDS(count) ((uint64_t)(count)*STORY_SECOND_MS)
@@ -467,7 +468,7 @@ static void word_of_an_unaware_node(struct story *story)
 
     world_run(world, MINUTES(10));
     world_kill(world, 2, VIRTUAL_DAMAGE_NONE);
-    peer_at(world, 1, 2)->heard_ms -= MINUTES(3);
+    peer_at(world, 1, 2)->presence.heard_ms -= MINUTES(3);
     heard_ms = peer_at(world, 0, 2)->reported.heard_ms;
     assert_int_not_equal(heard_ms, 0);
     asker->reports.due_ms = asker->reports.round_ms = 1;
@@ -507,7 +508,7 @@ static void cut_is_told_among_former_members(struct story *story)
     world_start(world, NODES);
     world_run(world, MINUTES(1));
     told = &peer_at(world, 0, 1)->spread;
-    assert_false(spread_hears(told, world_identity(world, NODES)->node));
+    assert_false(presence_peer_hears(told, world_identity(world, NODES)->node));
     assert_int_equal(told->id_count, 1);
     story_end(story);
 }

@@ -16,6 +16,7 @@
 #include "cmd/sim/world/standin.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
+#include "gossip/members/presence.h"
 
 enum {
     NODES_MAX = 25,
@@ -36,16 +37,16 @@ static void test_hears(void **state)
     struct spread_peer peer = {.ids = ids};
 
     (void)state;
-    assert_true(spread_hears(&peer, a)); /* It has said nothing, as nodes of 0.1.0 do. */
+    assert_true(presence_peer_hears(&peer, a)); /* It has said nothing, as nodes of 0.1.0 do. */
     memcpy(peer.ids, a, sizeof(a));
     peer.id_count = 1;
-    assert_false(spread_hears(&peer, a));
-    assert_true(spread_hears(&peer, b));
+    assert_false(presence_peer_hears(&peer, a));
+    assert_true(presence_peer_hears(&peer, b));
     peer.hears_only = true;
-    assert_true(spread_hears(&peer, a));
-    assert_false(spread_hears(&peer, b));
+    assert_true(presence_peer_hears(&peer, a));
+    assert_false(presence_peer_hears(&peer, b));
     peer.id_count = 0;
-    assert_false(spread_hears(&peer, a));
+    assert_false(presence_peer_hears(&peer, a));
 }
 
 static void test_pruned(void **state)
@@ -54,16 +55,16 @@ static void test_pruned(void **state)
 
     (void)state;
     for (uint32_t i = 0; i < GOSSIP_SPREAD_AUTHORS; i += 3)
-        spread_set_pruned(&peer, i, true);
+        peer_set_declines_pushes(&peer, i, true);
     for (uint32_t i = 0; i < GOSSIP_SPREAD_AUTHORS; i++)
-        assert_int_equal(spread_is_pruned(&peer, i), i % 3 == 0);
-    spread_set_pruned(&peer, 3, false);
-    assert_false(spread_is_pruned(&peer, 3));
-    assert_true(spread_is_pruned(&peer, 0));
-    assert_true(spread_is_pruned(&peer, 6));
-    assert_true(spread_is_pruned(&peer, GOSSIP_SPREAD_AUTHORS)); /* As author 0. */
-    assert_true(spread_is_pruned(&peer, UINT32_MAX - 3) ==
-                spread_is_pruned(&peer, (UINT32_MAX - 3) % GOSSIP_SPREAD_AUTHORS));
+        assert_int_equal(peer_declines_pushes(&peer, i), i % 3 == 0);
+    peer_set_declines_pushes(&peer, 3, false);
+    assert_false(peer_declines_pushes(&peer, 3));
+    assert_true(peer_declines_pushes(&peer, 0));
+    assert_true(peer_declines_pushes(&peer, 6));
+    assert_true(peer_declines_pushes(&peer, GOSSIP_SPREAD_AUTHORS)); /* As author 0. */
+    assert_true(peer_declines_pushes(&peer, UINT32_MAX - 3) ==
+                peer_declines_pushes(&peer, (UINT32_MAX - 3) % GOSSIP_SPREAD_AUTHORS));
 }
 
 /* ---- Who hears whom. ---- */

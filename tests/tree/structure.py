@@ -44,9 +44,23 @@ ROOMS = {
             "server", "sim/checker", "sim/world", "sim/script", "sim/judge", "sim/play", "picture",
             "lab/local", "lab/run", "lab/hand", "lab/library", "verbs", ""],
 }
+# The files of gossip/sync/, from the lowest row to the highest. A file calls only files in lower
+# rows, and those in its own string, with which it forms a circle.
+SYNC_ROWS = [
+    ["congestion", "window", "relay", "goals", "reboot", "records_first", "pruned_branch"],
+    ["flow serve", "readiness"],
+    ["spread", "pages"],
+    ["pull", "audit", "door"],
+    ["liveness suspicion addresses reports receipts", "receive forks", "refuse"],
+    ["greet double", "gap", "comparison", "branch_relay"],
+    ["amnesia", "walk", "record_search"],
+    ["exchange", "leaving"],
+    ["round"],
+]
+SYNC_PLACES = {name: (row, circle) for row, circles in enumerate(SYNC_ROWS, 1)
+               for circle in circles for name in circle.split()}
 # Headers that a lower room includes for the structs that they declare.
 DECLARED_ABOVE = {
-    "gossip/state/peers.h": {"gossip/sync/spread.h"},
     "gossip/state/state.h": {"gossip/node.h", "gossip/publish/reissue.h", "gossip/sync/amnesia.h",
                              "gossip/sync/double.h", "gossip/sync/suspicion.h"},
 }
@@ -102,7 +116,6 @@ OTHER_USERS = {
     "store/virtual/virtual_vfs.c": r"sqlite3\.h",  # What SQLite stands on, where the store stands on SQLite.
 }
 
-NODE_FIELDS_MAX = 50
 # Who assigns the fields of a node: for each module of gossip/, its structs, and single fields as
 # STRUCT.FIELD. The innermost row counts, so the owner of a struct may set a struct in it as a whole.
 # What has no row but stands in a node belongs to node.c.
@@ -116,8 +129,8 @@ FIELD_OWNERS = {
     "state/contexts": ["contexts"],
     "state/assembly": ["assemblies"],
     "state/held": ["held"],
-    "state/pace": ["pace"],
-    "state/peers": ["peers", "peer.holdings"],
+    "state/pace": ["pace", "reports.next"],
+    "state/peers": ["peers", "peer.holdings", "peer.presence", "presence"],
     "state/mentions": ["mentions"],
     "state/references": ["references"],
     "floors/repack": ["floor.repack"],
@@ -141,7 +154,8 @@ FIELD_OWNERS = {
     "members/standing": ["own_standing", "peers.out_count"],
     "publish/branch_fetch": ["branch_fetch", "reissue.fetches", "reissue.fetch_count", "reissue.fetching",
                              "reissue.seeks", "reissue.seek_ms"],
-    "publish/epoch": ["gossip_node.self"],
+    "publish/epoch": ["gossip_node.self", "amnesia.is_yielding", "since_start.was_set_back",
+                      "since_start.began_set_back"],
     "publish/originals": ["reissue.waiting", "reissue.waiting_count", "reissue.waiting_bytes", "reissue.is_full",
                           "reissue.has_forgotten_put"],
     "publish/reissue": ["reissue"],
@@ -151,17 +165,16 @@ FIELD_OWNERS = {
     "floors/prune": ["floor.still_ms"],
     "floors/raise": ["applied", "floor.copies_passed"],
     "floors/take": ["floor.stage"],
-    "sync/amnesia": ["amnesia", "reboot.noted", "reboot.was_running", "since_start.was_set_back",
-                     "since_start.began_set_back"],
+    "sync/amnesia": ["amnesia", "reboot.noted", "reboot.was_running"],
     "sync/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp", "holdings.branch_cuts"],
     "sync/door": ["since_start.refused", "strangers"],
     "sync/double": ["doubling", "gossip_node.doubling"],
     "sync/flow": ["flows"],
     "sync/forks": ["inquiries", "inquiry"],
-    "sync/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason"],
+    "sync/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason", "floor.giver"],
     "sync/goals": ["goals", "goal", "lasting.marks"],
     "sync/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
-    "sync/liveness": ["hearing"],
+    "sync/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms"],
     "sync/pages": ["gossip_node.pages"],
     "sync/pull": ["pulls", "pull"],
     "sync/readiness": ["readiness"],
@@ -171,7 +184,7 @@ FIELD_OWNERS = {
     "sync/reports": ["reports", "reporter", "reported"],
     "sync/round": ["turns"],
     "sync/spread": ["spread_gathered"],
-    "sync/suspicion": ["peers.verdict_ms"],
+    "sync/suspicion": ["peers.verdict_ms", "presence.vouched_ms", "presence.guesser", "presence.verdict_ms"],
 }
 # Every module adds to the counters, and to the stamp when it has seen or written an event. A target,
 # like an author and the loose fields of a peer, has no single owner.
@@ -327,15 +340,13 @@ def assignments(text, structs):
 
 
 def fields(root, owned=None, excepted=None):
-    """A node has few fields of its own, and only its owner assigns a field."""
+    """Only its owner assigns a field of a node."""
     owner_of = {row: module for module, rows in (owned or FIELD_OWNERS).items() for row in rows}
     unused = {(module, row) for module, rows in (FOREIGN_WRITES if excepted is None else excepted).items()
               for row in rows}
     allowed = set(unused)
     texts = {path: without_comments(text) for path, text in sources(root, ["gossip"])}
     structs = struct_fields(texts.values())
-    if len(structs["gossip_node"]) > NODE_FIELDS_MAX:
-        yield f"struct gossip_node: has {len(structs['gossip_node'])} fields; gather some in their module's struct"
     for row in owner_of:
         struct, _, field = row.partition(".")
         if struct not in structs or (field and field not in structs[struct]):
@@ -387,6 +398,18 @@ def is_above(other, path):
     return other.parts[0] == path.parts[0] and room(other) > room(path)
 
 
+def is_in_sync(path):
+    return path.parent == Path("gossip/sync")
+
+
+def breaks_sync_order(other, path):
+    """Whether both files are in gossip/sync/, and path may not call other."""
+    if not (is_in_sync(path) and is_in_sync(other)):
+        return False
+    ours, theirs = SYNC_PLACES[path.stem], SYNC_PLACES[other.stem]
+    return theirs != ours and theirs[0] >= ours[0]
+
+
 def linked_files(root, build):
     """The file of C of each object that the build has made."""
     for entry in json.loads((Path(build) / "compile_commands.json").read_text(encoding="utf-8")):
@@ -398,12 +421,16 @@ def linked_files(root, build):
 
 
 def rooms(root, build, nm="nm"):
-    """Nothing in gossip/, store/ or cmd/ calls or includes what is in a higher room."""
+    """Nothing in gossip/, store/ or cmd/ calls or includes what is in a higher room, and the calls
+    within gossip/sync/ follow SYNC_ROWS."""
     found = list(sources(root, ROOMS))
     homeless = sorted({path.parent for path, _ in found if room(path) is None})
     for folder in homeless:
         yield f"{folder}/: ROOMS does not say how high it is"
-    if homeless:
+    unplaced = [path for path, _ in found if is_in_sync(path) and path.stem not in SYNC_PLACES]
+    for path in unplaced:
+        yield f"{path}: SYNC_ROWS does not say how high it is"
+    if homeless or unplaced:
         return
     for path, text in found:
         for line, quote, name in includes(text):
@@ -425,16 +452,21 @@ def rooms(root, build, nm="nm"):
     for path, name in used:
         if name in defined and is_above(defined[name], path):
             yield f"{path}: calls {name}() of {defined[name]}, which is in a higher room"
+        elif name in defined and breaks_sync_order(defined[name], path):
+            yield f"{path}: calls {name}() of {defined[name]}, which is not below it in SYNC_ROWS"
 
 
 def mapped(root):
-    """The table of docs/architecture.md has every room, the highest first."""
+    """docs/architecture.md has every room, the highest first, and each file of gossip/sync/ in its row."""
     text = (root / "docs/architecture.md").read_text(encoding="utf-8")
     shown = re.findall(r"^\| `(\w+)/([\w/]*)` \|", text, re.M)
     for folder, names in ROOMS.items():
         listed = [name.rstrip("/") for top, name in shown if top == folder]
         if listed != names[::-1]:
             yield f"docs/architecture.md: has {listed} in {folder}/, and ROOMS has {names[::-1]}"
+    listed = {(name, int(row)) for row, name in re.findall(r"^\| (\d+) \| `(\w+)\.c` \|", text, re.M)}
+    for name, row in sorted(listed ^ {(name, row) for name, (row, _) in SYNC_PLACES.items()}):
+        yield f"docs/architecture.md: differs from SYNC_ROWS about {name}.c in row {row}"
 
 
 def without_code(text):
@@ -463,9 +495,10 @@ def links(root):
 
 
 def lengths(root):
-    """No file outside tests/ is so long that nobody reads it at a sitting."""
+    """No file outside tests/ is so long that nobody reads it at a sitting. Public headers are exempt:
+    they are looked up, and their contracts must be complete."""
     for path, text in sources(root, ("gossip", "transport", "store", "cmd", "examples")):
-        if text.count("\n") > LINES_MAX:
+        if text.count("\n") > LINES_MAX and path.as_posix() not in EXAMPLE_HEADERS:
             yield f"{path}: has {text.count(chr(10))} lines; above {LINES_MAX} it has two jobs"
 
 

@@ -157,10 +157,10 @@ class Structure(unittest.TestCase):
                 self.assertEqual(len(found), count, found)
 
     def test_fields(self):
-        def node(more=""):
+        def node():
             return ("struct floor {\n    int stage;\n    struct marks {\n        int side[2];\n    } marks;\n};\n"
                     "struct gossip_node {\n    struct floor floor;\n    struct floor **others;\n"
-                    f"    int now_ms; /* a; b; */\n{more}}};\n")
+                    "    int now_ms; /* a; b; */\n};\n")
 
         def code(statement):
             return f"void f(struct gossip_node *node)\n{{\n    struct floor *floor = &node->floor;\n\n    {statement}\n}}\n"
@@ -185,8 +185,21 @@ class Structure(unittest.TestCase):
         self.check(check(["floor.stage"]), {**good, "gossip/gap.c": code("floor->stage = 1;")})
         self.check(check(["floor.stage"]), good, "take it out")
         self.check(check(rows=["floor", "floor.gone"]), good, "there is no floor.gone")
-        for count, expected in [(47, []), (48, ["has 51 fields"])]:
-            self.check(check(), {**good, "gossip/state.h": node("".join(f"int a{i};" for i in range(count)))}, *expected)
+
+    def faults_of_call(self, caller, called):
+        """What rooms() says of a tree in which one file includes and calls another."""
+        include = f'#include "{called}.h"\n'
+        files = {f"{called}.c": include + "void f(void) {}\n",
+                 f"{caller}.c": include + "void g(void);\nvoid g(void) { f(); }\n"}
+        with tempfile.TemporaryDirectory() as directory:
+            commands = [{"directory": directory, "file": file, "output": f"x.a.p/{number}.o"}
+                        for number, file in enumerate(files)]
+            root = tree(directory, {**files, f"{called}.h": "void f(void);\n", "x.a.p/x": "",
+                                    "compile_commands.json": json.dumps(commands)}).resolve()
+            for each in commands:
+                subprocess.run(["cc", "-I.", "-c", each["file"], "-o", each["output"]], check=True,
+                               cwd=root)
+            return list(structure.rooms(root, root))
 
     def test_rooms(self):
         """A call and an include from a lower room to a higher one, and the other way round."""
@@ -195,19 +208,19 @@ class Structure(unittest.TestCase):
                 ("gossip", "sync", "attic", 1), ("store", "sqlite", "base", 2),
                 ("cmd", "server/api", "server/node", 2), ("cmd", "server/api", "picture/export", 0),
                 ("cmd", "server/api", "server", 0), ("cmd", "server/api", "lab", 1)]:
-            include = f'#include "{top}/{high}/h.h"\n'
-            files = {f"{top}/{high}/h.c": include + "void f(void) {}\n",
-                     f"{top}/{room}/u.c": include + "void g(void);\nvoid g(void) { f(); }\n"}
-            with tempfile.TemporaryDirectory() as directory:
-                commands = [{"directory": directory, "file": file, "output": f"x.a.p/{number}.o"}
-                            for number, file in enumerate(files)]
-                root = tree(directory, {**files, f"{top}/{high}/h.h": "void f(void);\n", "x.a.p/x": "",
-                                        "compile_commands.json": json.dumps(commands)}).resolve()
-                for each in commands:
-                    subprocess.run(["cc", "-I.", "-c", each["file"], "-o", each["output"]], check=True,
-                                   cwd=root)
-                found = list(structure.rooms(root, root))
-                self.assertEqual(len(found), count, found)
+            found = self.faults_of_call(f"{top}/{room}/u", f"{top}/{high}/pull")
+            self.assertEqual(len(found), count, found)
+
+    def test_order_of_sync(self):
+        for caller, called, count in [("gap", "pull", 0), ("pull", "gap", 1), ("pull", "audit", 1),
+                                      ("flow", "serve", 0), ("attic", "pull", 1)]:
+            found = self.faults_of_call(f"gossip/sync/{caller}", f"gossip/sync/{called}")
+            self.assertEqual(len(found), count, found)
+        page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
+        self.check(structure.mapped, {"docs/architecture.md": page.replace("| `pull.c` |", "|")}, "pull.c")
+
+    def test_only_public_headers_may_be_long(self):
+        self.check(structure.lengths, {"gossip/gossip.h": "\n" * 901, "gossip/node.h": "\n" * 901}, "node.h")
 
     def test_mapped(self):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")

@@ -7,7 +7,7 @@ enum { DEFAULT_MS = 60000, EARLY_MS = 3000 };
 
 static bool is_complete(struct api *api)
 {
-    return health_has_values(api->options.gossip);
+    return health_poll_values(api->options.gossip);
 }
 
 bool api_may_retry(struct api *api, const struct api_response *response)

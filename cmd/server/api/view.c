@@ -115,7 +115,7 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
     if (found == 0) {
         view->delivery = gossip_last_delivery(gossip);
         view->revision = values_revision(gossip);
-        view->had_values = health_has_values(gossip);
+        view->had_values = health_poll_values(gossip);
         view->was_early = host_is_early(gossip);
         view->is_indexing = host_is_indexing(gossip);
         return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
@@ -143,7 +143,7 @@ static bool is_ready(const struct api_stream *stream)
     const struct api_view *view = (const struct api_view *)stream;
     struct gossip *gossip = stream->api->options.gossip;
 
-    return view->had_values != health_has_values(gossip) ||
+    return view->had_values != health_poll_values(gossip) ||
            view->was_early != host_is_early(gossip) ||
            (view->is_indexing && !host_is_indexing(gossip)) ||
            view->delivery != gossip_last_delivery(gossip) ||
@@ -196,7 +196,7 @@ void api_handle_view(struct api *api, const struct subject *subject,
     if (error >= 0 && api_is_set(request, "no_renewals"))
         gossip_view_skip_renewals(view->view);
     if (error >= 0 && view->wants_complete && !subject->transport &&
-        !health_has_values(subject->gossip))
+        !health_poll_values(subject->gossip))
         api_answer_error(response, 503, EXIT_NO_NODE,
                          "the node has never had all values, and is not running",
                          "start it with `gossip node`");

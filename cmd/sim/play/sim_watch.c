@@ -183,7 +183,7 @@ static void see_peers(void *context, unsigned number)
             continue;
         /* As its notice says it: after the node has asked others. */
         is_silent = peer->state == GOSSIP_PEER_SILENT && !peer->has_left &&
-                    peer->verdict_ms == UINT64_MAX && !gossip_peer_is_indirect(gossip, i);
+                    peer->presence.verdict_ms == UINT64_MAX && !gossip_peer_is_indirect(gossip, i);
 
         /* A node that has taken a floor makes its peers anew. */
         if (peer->exchanges < last->exchanges ||
@@ -203,7 +203,7 @@ static void see_peers(void *context, unsigned number)
             last->exchange = journal_exchange(journal, now_ms, node, last->node);
         if (is_silent != last->is_silent)
             journal_silence(journal, now_ms, node, last->node, is_silent,
-                            gossip->node->now_ms - peer->heard_ms);
+                            gossip->node->now_ms - peer->presence.heard_ms);
         last->answers = peer->answers;
         last->exchanges = peer->exchanges;
         last->is_silent = is_silent;

@@ -14,7 +14,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
-#include "gossip/members/absence.h"
+#include "gossip/members/presence.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"
 
@@ -486,20 +486,28 @@ static void take_notices(struct world_node *node)
 static void trace_verdicts(struct world_node *node)
 {
     const struct gossip_node *core = node->gossip->node;
-    uint64_t verdicts = core->goals.readiness.supply;
+    uint64_t verdicts = core->readiness.supply;
 
     if (core->peers.count > 0) {
         const struct peer *peer = core->peers.items[node->steps % core->peers.count];
 
-        verdicts = verdicts << 1 | absence_is_indirect(core, peer);
-        verdicts = verdicts << 1 | suspicion_is_indirect(core, peer);
-        verdicts =
-            verdicts << 1 | (peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(core, peer));
-        verdicts =
-            verdicts << 1 | (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX &&
-                             peer->quiet_ms >= KEEP_LEAST_MS);
+        verdicts = verdicts << 1 | presence_is_reported(core, peer);
+        verdicts = verdicts << 1 | presence_is_indirect(core, peer);
+        verdicts = verdicts << 1 | presence_is_heard(core, peer);
+        verdicts = verdicts << 1 | presence_is_pending(peer);
     }
     trace_number(&node->world->trace, verdicts);
+}
+
+static void count_verdicts(struct world_node *node)
+{
+    const struct readiness *readiness = &node->gossip->node->readiness;
+    uint64_t *counts = node->world->stats.verdicts;
+
+    counts[readiness->reason] += readiness->reason != node->verdict;
+    counts[readiness->filled_by] += readiness->filled_by != node->filled_by;
+    node->verdict = readiness->reason;
+    node->filled_by = readiness->filled_by;
 }
 
 static void check_spin(struct world_node *node)
@@ -606,6 +614,7 @@ static void run_node(struct world_node *node)
         world->stats.steps++;
         node->steps++;
         trace_verdicts(node);
+        count_verdicts(node);
         check_spin(node);
         check_budget(world);
         world_age_node(node);

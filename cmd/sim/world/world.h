@@ -12,6 +12,7 @@
 #include "cmd/sim/checker/checker.h"
 #include "gossip/gossip.h"
 #include "gossip/state/floor.h"
+#include "gossip/state/readiness_reason.h"
 #include "store/virtual/virtual_disk.h"
 #include "transport/virtual.h"
 
@@ -132,9 +133,10 @@ struct world_stats {
     uint64_t published;
     uint64_t table_saves;
     uint64_t table_saves_failed;
-    uint64_t floors[FLOOR_REASONS]; /* Floors that were taken, by their reason. */
-    uint64_t absence_saves;         /* Saves of nothing but how long members are away. */
-    uint64_t address_saves;         /* The same for a new address of a peer. */
+    uint64_t floors[FLOOR_REASONS];       /* Floors that were taken, by their reason. */
+    uint64_t verdicts[READINESS_REASONS]; /* How often each rule of readiness began to apply. */
+    uint64_t absence_saves;               /* Saves of nothing but how long members are away. */
+    uint64_t address_saves;               /* The same for a new address of a peer. */
 };
 
 /* Creates the nodes and starts them; each but the first joins the first two. Ends the process if

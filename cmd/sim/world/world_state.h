@@ -130,6 +130,8 @@ struct world_node {
     unsigned runs;
     uint64_t steps; /* Its share of the same counts of world_stats. */
     uint64_t sent;
+    enum readiness_reason verdict; /* The last ones that were counted. */
+    enum readiness_reason filled_by;
     uint64_t index_backlog; /* key_index_backlog() at its last run. */
     struct publication_asked *asked_first;
     struct publication_asked *asked_last;
