@@ -46,7 +46,7 @@ GUARD(failed_rebuild_leaves_lasting_as_it_was)
     assert_memory_equal(&reload(n1)->lasting, &before, sizeof(before));
 }
 
-enum { RULES = 22 };
+enum { RULES = 29 };
 
 /* Breaks one rule, at the last peer or author. RULES breaks none. */
 static void break_rule(int rule)
@@ -123,6 +123,27 @@ static void break_rule(int rule)
     case 21:
         n1->peers.targets[0].urgent = true;
         n1->peers.target_due_ms = UINT64_MAX;
+        break;
+    case 22:
+        peer->presence.heard = false;
+        break;
+    case 23:
+        peer->presence.suspicion = SUSPICION_CONFIRMING;
+        break;
+    case 24:
+        peer->presence.vouched_ms = n1->now_ms + 1;
+        break;
+    case 25:
+        peer->reported.heard_ms = n1->now_ms + 1;
+        break;
+    case 26:
+        peer->reported = (struct reported){.heard_ms = 1, .informant = peer->number};
+        break;
+    case 27:
+        n1->readiness.stage = n1->readiness.saved = FILL_BEGUN;
+        break;
+    case 28:
+        n1->readiness.reason = LACKING_PEER_AHEAD;
         break;
     default:
         break;

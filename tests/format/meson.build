@@ -15,6 +15,7 @@ programs = {
   'golden': {'sources': [vectors, files('golden.c')]},
   'golden_floors': {'sources': [vectors, files('golden.c')], 'wrap': ['random_bytes']},
   'identity': {'joined': 'library'},
+  'opening': {},
   'proof': {'joined': 'library'},
   'wire': {'sources': vectors},
 }

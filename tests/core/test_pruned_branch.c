@@ -1,21 +1,19 @@
 /*
- * The guards of pruned branches: what a holder gives, what the owner believes, and how long it
- * waits before it leaves. halted.h says how these tests work.
+ * What the holder of a pruned branch gives, what its owner believes, and how long the owner waits
+ * before it leaves. Each case tests one condition, in a halted world (halted.h).
  */
-#include "tests/core/halted.h"
-
 #include <stdio.h>
 
 #include "gossip/base/bytes.h"
 #include "gossip/floors/give.h"
 #include "gossip/library/fate.h"
 #include "gossip/library/service.h"
-#include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
 #include "gossip/sync/leaving.h"
 #include "gossip/sync/pruned_branch.h"
 #include "gossip/sync/receipts.h"
+#include "tests/core/halted.h"
 
 enum { CUT = 3 };
 

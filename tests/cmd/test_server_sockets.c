@@ -1,14 +1,11 @@
 /*
- * The guards of a whole node in this process: its sockets, its options, and its invitations. The
- * test can put the node's clocks forward.
+ * The sockets and ports of a whole node: whom they serve, and the share that each gets. Each case
+ * tests one condition.
  */
-#include "cmd/server/server.h"
-
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
 #include <cmocka.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -18,118 +15,14 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 
+#include "cmd/server/server.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
+#include "tests/cmd/server_fixture.h"
 #include "tests/support/scratch.h"
 #include "tests/support/skipped_time.h"
 #include "transport/address.h"
-
-enum { TURNS_MAX = 6000, TURN_MS = 10, MINUTE_MS = 60000, USER = 54025 };
-
-static char place[64];
-static char why[768];
-static char answered[4096];
-static struct gossip_server *server;
-
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
-{
-    (void)status;
-    (void)kind;
-    (void)walk;
-    return remove(path);
-}
-
-static int create(const char *name)
-{
-    const struct gossip_new_node node = {.size = sizeof(node), .name = name, .founds = true};
-
-    return gossip_directory_create(name, &node, why, sizeof(why));
-}
-
-static int enter(void **state)
-{
-    (void)state;
-    server = NULL;
-    return !scratch_directory("guards", place, sizeof(place)) || chdir(place) < 0 ||
-           create("a") != 1 || mkdir("r", 0700) < 0 || mkdir("w", 0700) < 0;
-}
-
-static int leave(void **state)
-{
-    (void)state;
-    gossip_server_close(server);
-    return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
-}
-
-/* Starts the node a anew. The options have blanks between them. */
-static int start(const char *options)
-{
-    char *words[24] = {0};
-    char text[256];
-    char *rest = text;
-
-    gossip_server_close(server);
-    server = NULL;
-    snprintf(text, sizeof(text), "--dir a --listen 127.0.0.1:0 --log-fd none --alone-after 1ms%s%s",
-             *options ? " " : "", options);
-    for (size_t i = 0; rest != NULL; i++)
-        words[i] = strsep(&rest, " ");
-    return gossip_server_open(words, why, sizeof(why), &server);
-}
-
-static void pass(uint64_t ms)
-{
-    skipped_ms += ms;
-    assert_int_equal(gossip_server_run(server, 0), 1);
-}
-
-static int dial(const char *directory)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int client = socket(AF_UNIX, SOCK_STREAM, 0);
-
-    snprintf(address.sun_path, sizeof(address.sun_path), "%s/api.sock", directory);
-    assert_int_equal(connect(client, (struct sockaddr *)&address, sizeof(address)), 0);
-    return client;
-}
-
-static void say(int client, const char *line, const char *headers, const char *body)
-{
-    assert_true(dprintf(client, "%s HTTP/1.0\r\n%sContent-Length: %zu\r\n\r\n%s", line, headers,
-                        strlen(body), body) > 0);
-}
-
-/* Reads the whole answer, and closes the connection. Returns the status. */
-static int hear(int client)
-{
-    size_t size = 0;
-    ssize_t count = -1;
-
-    for (unsigned i = 0; count != 0 && i < TURNS_MAX; i++) {
-        count = recv(client, answered + size, sizeof(answered) - 1 - size, MSG_DONTWAIT);
-        if (count > 0)
-            size += (size_t)count;
-        else if (count < 0 && server != NULL)
-            assert_true(gossip_server_run(server, TURN_MS) >= 0);
-    }
-    answered[size] = '\0';
-    close(client);
-    return size < 12 ? 0 : (int)strtol(answered + 9, NULL, 10);
-}
-
-static int ask_over(int client, const char *line, const char *headers, const char *body)
-{
-    say(client, line, headers, body);
-    return hear(client);
-}
-
-static int ask(const char *directory, const char *line)
-{
-    return ask_over(dial(directory), line, "", "");
-}
-
-/* ---- Sockets and ports. ---- */
 
 static mode_t mode_of(const char *path)
 {
@@ -179,8 +72,6 @@ static void test_readers_cannot_take_all_descriptors(void **state)
         close(clients[i]);
     assert_int_equal(hear(late), 200);
 }
-
-/* ---- Shares. ---- */
 
 #define VERB "User-Agent: gossip\r\n"
 
@@ -421,8 +312,6 @@ static void test_watch_has_a_heartbeat(void **state)
     assert_non_null(strstr(answered, "\"}\n{\"passed\":\""));
 }
 
-/* ---- Users and requests. ---- */
-
 /* The node sees the user of the moment of connect(). */
 static int ask_as(uid_t user, const char *directory)
 {
@@ -547,303 +436,12 @@ static void test_probes_pass_idle_connections_at_a_port(void **state)
     disperse();
 }
 
-/* ---- Options and directories. ---- */
-
-/* They are only read, so nothing listens. */
-static void test_unsafe_options_are_refused(void **state)
-{
-    static const char *const rows[] = {
-        "--http=192.0.2.1:80", "--http=:80",         "--http-open",     "--page=192.0.2.1:80",
-        "--page=a.example:80", "--page-host=a",      "--faults=file",   "--without=push",
-        "--absent-after=0s",   "--unheard-after=0s", "--store-max=1MB", "--budget=events=0",
-        "--budget=eventsx1",   "--restorable=2",     "--rate-max=1",
-    };
-
-    (void)state;
-    for (size_t i = 0; i <= sizeof(rows) / sizeof(rows[0]); i++) {
-        char texts[3][32] = {"--dir=a", "--listen=127.0.0.1:0"};
-        struct command_line line = {
-            .command = &(struct command){.name = "node", .options = node_option_table},
-            .words = (char *[]){texts[0], texts[1], texts[2], NULL}};
-        struct node_options options;
-        bool is_read;
-
-        snprintf(texts[2], sizeof(texts[2]), "%s", i == 0 ? "--restorable" : rows[i - 1]);
-        complain_into(why, sizeof(why));
-        is_read = node_options_read(&line, &options) == GOSSIP_OK;
-        settings_clear(&options.settings);
-        complain_into(NULL, 0);
-        if (is_read != (i == 0))
-            fail_msg("%s", texts[2]);
-    }
-}
-
-static void test_options_reach_the_node(void **state)
-{
-    const struct gossip_options *options;
-    uint8_t boot[GOSSIP_BOOT_ID_SIZE];
-
-    (void)state;
-    assert_int_equal(start(""), GOSSIP_OK);
-    options = &server->gossip->options;
-    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS);
-    assert_true(options->retention == NULL && options->saver != NULL);
-    assert_int_equal(start("--restorable --keep 1h --store-max 8MB --absent-after 1h"), GOSSIP_OK);
-    options = &server->gossip->options;
-    gossip_system_boot(boot);
-    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE);
-    assert_memory_equal(options->machine_boot, boot, sizeof(boot));
-    assert_true(options->retention != NULL && options->store_max >= 8000000);
-    assert_int_equal(options->absent_ms, 60 * MINUTE_MS);
-}
-
-static void test_new_node_replaces_no_file(void **state)
-{
-    static const char *const names[] = {"b/node.key", "b/store.db", "b/cluster.key",
-                                        "b/node.key.next"};
-
-    (void)state;
-    assert_int_equal(mkdir("b", 0700), 0);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        close(creat(names[i], 0600));
-        assert_int_equal(create("b"), GOSSIP_ERR_EXISTS);
-        assert_non_null(strstr(why, i < 3 ? "is not a complete node" : "gossip join"));
-        assert_int_equal(unlink(names[i]), 0);
-    }
-}
-
-static void test_writer_is_answered_at_the_end(void **state)
-{
-    int client;
-
-    (void)state;
-    assert_int_equal(start(""), GOSSIP_OK);
-    client = dial("a");
-    say(client, "PUT /v1/value?key=k&received_by=1&timeout_ms=3600000", "", "v");
-    for (unsigned i = 0; gossip_last_delivery(server->gossip) == 0 && i < TURNS_MAX; i++)
-        pass(1);
-    pass(1);
-    assert_non_null(server->gossip->unconfirmed.first);
-    gossip_server_close(server);
-    server = NULL;
-    assert_int_equal(hear(client), 504);
-}
-
-/* Its memory may be ahead of its store. */
-static void test_node_that_has_failed_shows_nothing(void **state)
-{
-    const char *answer;
-
-    (void)state;
-    assert_int_equal(start(""), GOSSIP_OK);
-    server->gossip->failed = GOSSIP_ERR_IO;
-    assert_int_equal(gossip_server_run(server, 0), GOSSIP_ERR_IO);
-    server->gossip->failed = GOSSIP_OK;
-    assert_int_equal(gossip_server_run(server, 0), GOSSIP_ERR_IO);
-    assert_int_equal(gossip_server_ask(server, "GET /v1/clock", false, &answer), 500);
-}
-
-/* ---- Invitations. ---- */
-
-static struct invite_line invite(const char *terms, const char *key)
-{
-    struct invite_line line;
-    char request[128];
-    const char *body;
-
-    snprintf(request, sizeof(request), "POST /v1/invitations?%s", terms);
-    assert_int_equal(ask_over(dial("a"), request, "Accept: text/plain\r\n", key), 200);
-    body = strstr(answered, "\r\n\r\n") + 4;
-    assert_null(invite_line_read(body, strlen(body), &line));
-    return line;
-}
-
-static struct invitation *last_invitation(void)
-{
-    struct invite_book *book = inviter_book(server->inviter);
-
-    return &book->items[book->count - 1];
-}
-
-static struct grant granted;
-
-/* The keys come from numbers; old is 0 unless the new key replaces that one. */
-static enum invite_outcome join(const struct invite_line *line, uint8_t key, uint8_t old)
-{
-    uint8_t request[INVITE_DATAGRAM_SIZE];
-    struct gossip_datagram datagram = {.data = request, .size = sizeof(request)};
-    struct gossip_identity *keys[2];
-    struct gossip_transport *udp;
-    enum invite_outcome outcome = INVITE_OUTCOMES;
-    char name[8];
-
-    for (size_t i = 0; i < 2; i++)
-        assert_int_equal(identity_begin(gossip_crypto_sodium(),
-                                        (uint8_t[GOSSIP_SEED_SIZE]){i == 0 ? key : old}, &keys[i]),
-                         GOSSIP_OK);
-    memcpy(keys[1]->cluster, server->identity->cluster, GOSSIP_KEY_SIZE);
-    snprintf(name, sizeof(name), "m%u", key);
-    assert_int_equal(invite_write_request(line, keys[0], name, old ? keys[1] : NULL, 0, request),
-                     GOSSIP_OK);
-    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &udp), GOSSIP_OK);
-    server->transport->ops->address(server->transport, &datagram.address);
-    skipped_ms += 100; /* The inviter limits its rate. */
-    udp->ops->send(udp, &datagram, 1);
-    for (unsigned i = 0; outcome == INVITE_OUTCOMES && i < TURNS_MAX; i++) {
-        assert_int_equal(gossip_server_run(server, TURN_MS), 1);
-        if (udp->ops->receive(udp, &datagram, 1) == 1)
-            assert_true(invite_read_answer(&datagram, line, keys[0], &outcome, &granted));
-    }
-    gossip_transport_close(udp);
-    gossip_identity_destroy(keys[0]);
-    gossip_identity_destroy(keys[1]);
-    return outcome;
-}
-
-/* Counts a use for a key, as if the node had then ended before the admission. */
-static void use_for(uint8_t key)
-{
-    struct gossip_identity *identity;
-
-    assert_int_equal(
-        identity_begin(gossip_crypto_sodium(), (uint8_t[GOSSIP_SEED_SIZE]){key}, &identity),
-        GOSSIP_OK);
-    assert_true(book_use(inviter_book(server->inviter), last_invitation(), identity->key));
-    gossip_identity_destroy(identity);
-}
-
-static void test_counted_use_is_for_one_key_and_ends(void **state)
-{
-    struct invite_line line;
-
-    (void)state;
-    assert_int_equal(start(""), GOSSIP_OK);
-    line = invite("", "");
-    use_for(1);
-    assert_int_equal(start(""), GOSSIP_OK);
-    assert_int_equal(join(&line, 2, 0), INVITE_USED_UP);
-    assert_int_equal(join(&line, 1, 0), INVITE_ADMITTED);
-    assert_int_equal(last_invitation()->used, 1);
-
-    line = invite("", "");
-    use_for(2);
-    assert_true(book_revoke(inviter_book(server->inviter), last_invitation()));
-    assert_int_not_equal(join(&line, 2, 0), INVITE_ADMITTED);
-
-    line = invite("", "");
-    use_for(2);
-    pass(60 * (uint64_t)MINUTE_MS);
-    assert_int_not_equal(join(&line, 2, 0), INVITE_ADMITTED);
-
-    /* A clock that is set back opens nothing again. */
-    line = invite("uses=2", "");
-    use_for(2);
-    pass(60 * (uint64_t)MINUTE_MS);
-    last_invitation()->until_ms += 60 * (uint64_t)MINUTE_MS;
-    assert_int_equal(join(&line, 2, 0), INVITE_LATE);
-}
-
-static void test_what_the_book_cannot_save(void **state)
-{
-    struct invite_line line;
-
-    (void)state;
-    assert_int_equal(start(""), GOSSIP_OK);
-    line = invite("", "");
-    assert_int_equal(mkdir("a/invitations.new", 0700), 0);
-    assert_int_equal(join(&line, 1, 0), INVITE_UNABLE);
-    assert_int_equal(gossip_peer_count(server->gossip), 0);
-    assert_false(book_revoke(inviter_book(server->inviter), last_invitation()));
-    pass(1000);
-    assert_in_range(inviter_timeout_ms(server->inviter), 0, 1000);
-    assert_int_equal(rmdir("a/invitations.new"), 0);
-    pass(1000);
-    assert_int_equal(start(""), GOSSIP_OK);
-    assert_int_equal(join(&line, 1, 0), INVITE_REVOKED);
-}
-
-static void test_guest_stays_a_guest(void **state)
-{
-    struct invite_line line;
-
-    (void)state;
-    assert_int_equal(start(""), GOSSIP_OK);
-    assert_int_equal(ask("a", "POST /v1/invitations?rights=all"), 400);
-    assert_int_equal(ask_over(dial("a"), "POST /v1/invitations", "", "no key"), 400);
-    assert_int_equal(inviter_book(server->inviter)->count, 0);
-    line = invite("expire_after_ms=3599001&rights=admit", "");
-    assert_int_equal(join(&line, 1, 0), INVITE_ADMITTED);
-    assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(3600) | GOSSIP_RIGHT_ADMIT);
-    line = invite("", "");
-    assert_int_equal(join(&line, 2, 1), INVITE_ADMITTED);
-    assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(3600));
-    line = invite("expire_after_ms=60000", "");
-    assert_int_equal(join(&line, 3, 2), INVITE_ADMITTED);
-    assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(60));
-}
-
-static void test_given_key_serves_only_its_invitations(void **state)
-{
-    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
-    int file = open("a/cluster.key", O_RDONLY);
-    struct invite_line without;
-    struct invite_line with;
-
-    (void)state;
-    assert_true(read(file, key, sizeof(key) - 1) > 0);
-    close(file);
-    assert_int_equal(start(""), GOSSIP_OK);
-    without = invite("rights=evict", "");
-    assert_int_equal(unlink("a/cluster.key"), 0);
-    with = invite("rights=evict", key);
-    pass(10 * (uint64_t)MINUTE_MS);
-    assert_int_equal(join(&without, 1, 0), INVITE_UNABLE);
-    assert_int_equal(join(&with, 1, 0), INVITE_ADMITTED);
-
-    /* The node holds the key for a minute more, in case its answer is lost. */
-    pass(MINUTE_MS / 2);
-    assert_int_equal(join(&with, 1, 0), INVITE_ADMITTED);
-    pass(MINUTE_MS / 2);
-    assert_int_equal(join(&with, 1, 0), INVITE_UNABLE);
-
-    /* Nor does the key of another cluster stay. */
-    assert_int_equal(create("b"), 1);
-    file = open("b/cluster.key", O_RDONLY);
-    with = invite("rights=evict", key);
-    memset(key, 0, sizeof(key));
-    assert_true(read(file, key, sizeof(key) - 1) > 0);
-    close(file);
-    assert_int_equal(ask_over(dial("a"), "POST /v1/invitations", "", key), 403);
-    assert_int_equal(join(&with, 2, 0), INVITE_ADMITTED);
-}
-
-static void test_given_key_is_of_no_use_after_a_renewal(void **state)
-{
-    char key[GOSSIP_IDENTITY_TEXT_MAX];
-    struct gossip_cluster *cluster;
-    struct gossip_cluster *next;
-    struct invite_line line;
-
-    (void)state;
-    assert_int_equal(directory_cluster("a/cluster.key", &cluster), EXIT_OK);
-    gossip_cluster_to_text(cluster, key);
-    assert_int_equal(start(""), GOSSIP_OK);
-    line = invite("rights=evict", key);
-    assert_int_equal(gossip_cluster_create_next(cluster, gossip_system_time(), &next), GOSSIP_OK);
-    assert_int_equal(gossip_renew_cluster(server->gossip, next, false), GOSSIP_OK);
-    assert_int_equal(join(&line, 1, 0), INVITE_UNABLE);
-    assert_int_equal(last_invitation()->used, 0);
-    gossip_cluster_destroy(next);
-    gossip_cluster_destroy(cluster);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_mode_and_rights, enter, leave),
         cmocka_unit_test_setup_teardown(test_readers_cannot_take_all_descriptors, enter, leave),
         cmocka_unit_test_setup_teardown(test_probes_and_verbs_pass_idle_connections, enter, leave),
-        cmocka_unit_test_setup_teardown(test_probes_pass_idle_connections_at_a_port, enter, leave),
         cmocka_unit_test_setup_teardown(test_verbs_pass_watchers, enter, leave),
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_waiting_writes, enter, leave),
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_unsaved_writes, enter, leave),
@@ -854,16 +452,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_write_that_is_not_understood_is_refused, enter, leave),
         cmocka_unit_test_setup_teardown(test_body_without_an_end_is_cut_off, enter, leave),
         cmocka_unit_test_setup_teardown(test_ports_serve_only_whom_they_should, enter, leave),
-        cmocka_unit_test_setup_teardown(test_unsafe_options_are_refused, enter, leave),
-        cmocka_unit_test_setup_teardown(test_options_reach_the_node, enter, leave),
-        cmocka_unit_test_setup_teardown(test_new_node_replaces_no_file, enter, leave),
-        cmocka_unit_test_setup_teardown(test_writer_is_answered_at_the_end, enter, leave),
-        cmocka_unit_test_setup_teardown(test_node_that_has_failed_shows_nothing, enter, leave),
-        cmocka_unit_test_setup_teardown(test_counted_use_is_for_one_key_and_ends, enter, leave),
-        cmocka_unit_test_setup_teardown(test_what_the_book_cannot_save, enter, leave),
-        cmocka_unit_test_setup_teardown(test_guest_stays_a_guest, enter, leave),
-        cmocka_unit_test_setup_teardown(test_given_key_serves_only_its_invitations, enter, leave),
-        cmocka_unit_test_setup_teardown(test_given_key_is_of_no_use_after_a_renewal, enter, leave),
+        cmocka_unit_test_setup_teardown(test_probes_pass_idle_connections_at_a_port, enter, leave),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What the verbs refuse so that nothing is lost. Most tests give them a node with set answers.
 
-usage: cli_guards.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+usage: cli_refusals.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
 import contextlib

@@ -1,0 +1,115 @@
+/*
+ * Whether a member is there: the four questions, vouches, and NATs. Each case tests one condition,
+ * in a halted world (halted.h).
+ */
+#include "cmd/sim/world/world_state.h"
+#include "gossip/members/presence.h"
+#include "gossip/sync/suspicion.h"
+#include "tests/core/halted.h"
+#include "tests/core/halted_talk.h"
+
+GUARD(four_questions_differ)
+{
+    static const struct {
+        unsigned lost_periods; /* So long ago we lost the member; 0: it is alive. */
+        bool has_report, has_vouch, was_idle;
+        bool is_reported, is_indirect, is_heard, is_pending;
+    } cases[] = {
+        {0, .has_report = true, .was_idle = true, .is_heard = true},
+        {.lost_periods = 1},
+        {1, .was_idle = true, .is_pending = true},
+        {1, .has_report = true, .is_reported = true},
+        {30, .has_report = true, .is_reported = true, .is_indirect = true, .is_heard = true},
+        {1, .has_vouch = true, .is_indirect = true, .is_heard = true},
+        {EARLY_VOUCH_PERIODS, .has_vouch = true},
+    };
+
+    for (int i = 0; is_case(i, sizeof(cases) / sizeof(cases[0])); i++) {
+        struct peer *peer;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        if (cases[i].lost_periods > 0)
+            peer_note_lost(peer, GOSSIP_PEER_SILENT);
+        peer->presence.heard_ms = peer->presence.silent_ms = peer->presence.verdict_ms = n1->now_ms;
+        peer->presence.vouched_ms = cases[i].has_vouch ? n1->now_ms : 0;
+        peer->presence.quiet_ms = cases[i].was_idle ? KEEP_LEAST_MS : 0;
+        pass(n1, node_periods(n1, cases[i].lost_periods));
+        peer->reported.fresh_ms = n1->now_ms + cases[i].has_report;
+        assert_int_equal(presence_is_reported(n1, peer), cases[i].is_reported);
+        assert_int_equal(presence_is_indirect(n1, peer), cases[i].is_indirect);
+        assert_int_equal(presence_is_heard(n1, peer), cases[i].is_heard);
+        assert_int_equal(presence_is_pending(peer), cases[i].is_pending);
+    }
+}
+
+enum {
+    IS_HEARD = 1,
+    HAS_TOLD = 2,
+    KEEPS_EVENTS = 4,
+    TAKES_FLOORS = 8,
+    HAS_RECORDS = 16,
+    HAS_EVENTS = 32,
+    HAS_VERSION = 64,
+    HAS_LACKS = 128,
+    AGE_UNIT_MS = 128
+};
+
+GUARD(only_a_fresh_answer_vouches)
+{
+    halt(3);
+    pass(n2, 2 * STORY_SECOND_MS);
+    assert_false(suspicion_vouch(n2, peer_of(n2, n3), peer_of(n2, n1)->number));
+    exchange(n2, n3);
+    assert_int_equal(count_sent(n2, n1, MESSAGE_ADDRESSES), 1);
+    assert_true(suspicion_vouch(n2, peer_of(n2, n3), peer_of(n2, n1)->number));
+}
+
+/* A neighbour may not have noticed yet that the member is gone. */
+GUARD(first_word_of_a_member_that_was_just_heard_counts_briefly)
+{
+    struct peer *member;
+
+    halt(3);
+    member = lose_n3();
+    member->presence.heard_ms = n1->now_ms;
+    ask_about_n3();
+    report(n2, (uint8_t[]){IS_HEARD, 0, 1}, 3);
+    assert_true(presence_is_reported(n1, member));
+    assert_false(presence_is_indirect(n1, member));
+    assert_int_equal(member->reported.fresh_ms,
+                     member->presence.heard_ms + 40 * n1->options.period_ms);
+    suspicion_confirm(n1, member);
+    assert_false(presence_is_reported(n1, member));
+}
+
+GUARD(limited_member_cannot_feign_a_nat)
+{
+    for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
+        uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE] = {0};
+        struct wire_addresses hint = {.entries = {entry, sizeof(entry)}};
+        uint8_t message[GOSSIP_PLAIN_MAX];
+
+        halt(3);
+        pass(n1, STORY_MINUTE_MS);
+        memcpy(entry, n3->identity->node, GOSSIP_ID_SIZE);
+        hint.ask = (struct wire_bytes){n1->identity->node, GOSSIP_ID_SIZE};
+        peer_of(n1, n2)->certificate.limit.is_set = true;
+        peer_of(n1, n2)->has_unlimited = !is_limited;
+        tell(n2, n1, MESSAGE_ADDRESSES, message,
+             wire_encode_addresses(&hint, message, sizeof(message)));
+        assert_int_equal(n1->peers.hearing.lapses, !is_limited);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(four_questions_differ),
+        GUARD_TEST(only_a_fresh_answer_vouches),
+        GUARD_TEST(first_word_of_a_member_that_was_just_heard_counts_briefly),
+        GUARD_TEST(limited_member_cannot_feign_a_nat),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

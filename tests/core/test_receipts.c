@@ -1,0 +1,167 @@
+/*
+ * What a node believes that members have. Each case tests one condition, in a halted world
+ * (halted.h).
+ */
+#include "cmd/sim/world/world_state.h"
+#include "gossip/history/branch.h"
+#include "gossip/members/holdings.h"
+#include "gossip/sync/receipts.h"
+#include "tests/core/halted.h"
+#include "tests/core/halted_members.h"
+
+GUARD(node_that_is_out_asks_for_no_receipts)
+{
+    for (int is_out = 0; is_case(is_out, 2); is_out++) {
+        halt(2);
+        put(n1, NULL);
+        lose_mail();
+        if (is_out)
+            give_removal(n1, by_cluster(), n1->identity->key);
+        receipts_hurry(n1);
+        OK(receipts_follow(n1));
+        OK(receipts_follow(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_RECEIPT_ASK), !is_out);
+    }
+}
+
+GUARD(claim_without_a_hash_counts_only_without_room)
+{
+    enum {
+        AT_LIMIT,
+        READ_ONLY,
+        BELIEVED,
+        HAS_ROOM = BELIEVED,
+        NO_RESERVE,
+        OWN_EVENTS,
+        NOT_LATER,
+        UNKNOWN_AUTHOR,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t bytes[128] = {0};
+        struct writer receipt = {bytes, sizeof(bytes), GOSSIP_NONCE_SIZE + 2 + 8, false};
+        const struct author *author;
+        struct peer *peer;
+
+        halt(3);
+        peer = peer_of(n1, n2);
+        author = author_of(n1, why == OWN_EVENTS ? n1 : n3);
+        gossip_vclock_clear(&peer->holdings.clock);
+        peer->holdings.asking.unanswered = 1;
+        n1->space.has_reserve = why != NO_RESERVE;
+        n1->space.is_read_only = why == READ_ONLY;
+        n1->space.is_at_limit = why != READ_ONLY && why != HAS_ROOM;
+        write_bytes(&receipt, why == UNKNOWN_AUTHOR ? n1->records.hash : author->stored.id,
+                    GOSSIP_ID_SIZE);
+        write_varint(&receipt, why == NOT_LATER ? 2 : 10); /* Twice the number of events. */
+        write_fixed(&receipt, 0, GOSSIP_SHORT_HASH_SIZE);
+        assert_int_equal(tell(n2, n1, MESSAGE_RECEIPT, bytes, receipt.size),
+                         GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(gossip_vclock_get(&peer->holdings.clock, author->stored.number),
+                         why < BELIEVED);
+    }
+}
+
+/* n2 has asked for the floor before its version was known. */
+GUARD(receipt_clears_a_peer_that_seemed_too_old)
+{
+    for (int is_new = 0; is_case(is_new, 2); is_new++) {
+        uint64_t version = GOSSIP_VERSION_NUMBER(0, is_new ? 4 : 3, 0);
+
+        halt(2);
+        holdings_note_misreading(peer_of(n1, n2));
+        holdings_note_receipt(peer_of(n1, n2), version << RECEIPT_VERSION_SHIFT, 0, 0);
+        assert_int_equal(peer_of(n1, n2)->holdings.misreads_floor, !is_new);
+    }
+}
+
+GUARD(only_the_right_hash_confirms_an_own_event)
+{
+    static const uint8_t nonce[GOSSIP_NONCE_SIZE];
+    uint8_t head[GOSSIP_SHORT_HASH_SIZE] = {0};
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    struct digest_entry entry = {.have = 2, .head = head};
+    struct author *own;
+    struct peer *peer;
+
+    halt(3);
+    put(n1, NULL);
+    own = author_of(n1, n1);
+    peer = peer_of(n1, n2);
+    entry.id = own->stored.id;
+    assert_int_equal(own->in_run.first_written, 1);
+    gossip_vclock_clear(&peer->holdings.clock);
+    holdings_note_difference(n1, peer, (struct gossip_dot){author_of(n1, n3)->stored.number, 1});
+    assert_false(holdings_differ_in_own(n1, peer));
+    pass(n1, 1);
+    holdings_note_difference(n1, peer, (struct gossip_dot){author_of(n1, n2)->stored.number, 1});
+    assert_int_equal(peer->holdings.differs_ms, n1->now_ms - 1);
+    OK(holdings_note(n1, peer, nonce, &entry));
+    assert_int_equal(own->in_run.confirmed, 1);
+    assert_true(holdings_differ_in_own(n1, peer));
+
+    /* The difference keeps its age, or the node would wait for a proof for ever. */
+    pass(n1, 1);
+    holdings_note_difference(n1, peer, (struct gossip_dot){n1->self, 1});
+    assert_int_equal(peer->holdings.differs_ms, n1->now_ms - 1);
+
+    digest_head(n1->crypto, nonce, own, head);
+    OK(holdings_note(n1, peer, nonce, &entry));
+    assert_int_equal(own->in_run.confirmed, 2);
+    put(n1, NULL);
+    OK(holdings_note_all(n1, peer));
+    assert_int_equal(own->in_run.confirmed, 3);
+    entry.have = 1;
+    gossip_vclock_clear(&peer_of(n1, n3)->holdings.clock);
+    assert_int_equal(branch_hash(n1, n1->self, 1, hash), 1);
+    digest_head_of(n1->crypto, nonce, entry.id, 1, hash, head);
+    OK(holdings_note(n1, peer_of(n1, n3), nonce, &entry));
+    assert_int_equal(own->in_run.confirmed, 3);
+    assert_false(holdings_differ_in_own(n1, peer));
+}
+
+GUARD(member_is_overtaken_only_by_a_forced_floor)
+{
+    enum {
+        LACKS,
+        IS_UNKNOWN,
+        OVERTAKEN,
+        NOT_FORCED = OVERTAKEN,
+        HAS_LEFT,
+        IS_OBSERVER,
+        HAS_ALL,
+        LACKS_WHAT_IS_CUT,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *peer;
+
+        halt(2);
+        put(n1, NULL);
+        prune_all_but(n1, 0);
+        peer = why == IS_UNKNOWN ? member_of(n1, add_member(n1, 1, 0)) : peer_of(n1, n2);
+        n1->floor.marks.is_forced = why != NOT_FORCED;
+        peer->has_left = why == HAS_LEFT;
+        if (why == IS_OBSERVER)
+            peer->holdings.flags = RECEIPT_TAKES_FLOORS;
+        OK(gossip_vclock_set(&peer->holdings.clock, n1->self, why == HAS_ALL ? 2 : 1));
+        if (why == LACKS_WHAT_IS_CUT)
+            prove_fork(n1, n1, 2);
+        assert_int_equal(holdings_is_overtaken(n1, peer), why < OVERTAKEN);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(node_that_is_out_asks_for_no_receipts),
+        GUARD_TEST(claim_without_a_hash_counts_only_without_room),
+        GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),
+        GUARD_TEST(only_the_right_hash_confirms_an_own_event),
+        GUARD_TEST(member_is_overtaken_only_by_a_forced_floor),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

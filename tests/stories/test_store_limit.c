@@ -1,0 +1,355 @@
+/*
+ * What a node prunes and refuses at the limit of its store. Each case tests one condition.
+ */
+#include "gossip/format/archive.h"
+#include "gossip/format/token.h"
+#include "gossip/view.h"
+#include "tests/stories/mocked_room.h"
+#include "tests/support/by_hand.h"
+
+/* Returns how many events the limit has pruned so far. */
+static uint64_t use(struct gossip *gossip, uint64_t used)
+{
+    usage.used = used;
+    gossip->room.is_due = true;
+    assert_int_equal(room_work(gossip), GOSSIP_OK);
+    return gossip->room.pruned;
+}
+
+static void limit_prunes_only_when_it_must(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+
+    use(gossip, PRUNES_AT / 5 * 4);
+    assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_NEAR), 0);
+    assert_int_equal(use(gossip, PRUNES_AT), 0);
+    assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_NEAR), 1);
+    gossip->is_uncounted = true;
+    assert_int_equal(use(gossip, PRUNES_AT + 1), 0);
+    gossip->is_uncounted = false;
+    assert_int_equal(use(gossip, PRUNES_AT + 1), 2);
+    assert_int_equal(gossip_limit_pruned_until(gossip), 2);
+    assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_PRUNES), 1);
+    assert_int_equal(count_values(gossip), 2);
+
+    put(gossip, "only here", 0);
+    assert_int_equal(use(gossip, FULL_AT), 2);
+    assert_int_equal(gossip->room.kept, GOSSIP_KEPT_ONLY_COPY);
+    put(gossip, "c", 0);
+    assert_int_equal(use(gossip, FULL_AT + 1), 2);
+    assert_false(story_stats(story->world, 0).read_only); /* A receipt may come. */
+    pass(story->world, gossip, 5 * STORY_SECOND_MS);
+    assert_int_equal(use(gossip, FULL_AT + 1), 2);
+    assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_REACHED), 1);
+    assert_true(story_stats(story->world, 0).read_only);
+    assert_int_equal(write_with(gossip, (struct gossip_publication){.key = "d"}), GOSSIP_ERR_FULL);
+    assert_int_equal(write_with(gossip, (struct gossip_publication){.key = "c", .deletes = true}),
+                     GOSSIP_OK);
+    use(gossip, FULL_AT - STEP / 8 + 1);
+    assert_true(gossip->room.is_full);
+    use(gossip, FULL_AT - STEP / 8);
+    put(gossip, "d", 0);
+    story_end(story);
+}
+GUARD(limit_prunes_only_when_it_must, WORLD_SQLITE)
+
+static void limit_waits_a_moment(struct story *story)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        struct gossip *gossip = begin_limited(story);
+        struct gossip_export *archive = NULL;
+        uint64_t ticket;
+
+        if (i == 0) {
+            assert_int_equal(gossip_export_open(gossip, GOSSIP_ALL_AUTHORS, &archive), GOSSIP_OK);
+            gossip->exports_end_ms = UINT64_MAX; /* It is read all the time. */
+        } else if (i == 1) {
+            gossip->node->floor.still_ms = UINT64_MAX; /* A peer takes the floor. */
+        } else {
+            assert_int_equal(gossip_publish_once(gossip, "o", 1, "x", 1, &ticket), GOSSIP_OK);
+        }
+        /* The time begins only when writes wait. A request does not wait for itself. */
+        pass(story->world, gossip, 2 * STORY_MINUTE_MS);
+        assert_int_equal(use(gossip, FULL_AT), 0);
+        assert_int_equal(use(gossip, FULL_AT + 1), 0);
+        pass(story->world, gossip, 2 * STORY_SECOND_MS - 1);
+        assert_int_equal(use(gossip, FULL_AT + 1), i < 2 ? 0 : 2);
+        pass(story->world, gossip, 1);
+        assert_int_equal(use(gossip, FULL_AT + 1), 2);
+        gossip_export_close(archive);
+        story_end(story);
+    }
+}
+GUARD(limit_waits_a_moment, WORLD_SQLITE)
+
+static void repeated_request_waits_for_no_room(struct story *story)
+{
+    const struct gossip_publication once = {.once = "x", .once_size = 1};
+    struct gossip *gossip = begin_limited(story);
+    struct gossip_result result;
+    uint64_t ticket;
+
+    assert_int_equal(write_with(gossip, once), GOSSIP_OK);
+    settle(story->world);
+    assert_int_equal(gossip_publish_once(gossip, "", 0, "x", 1, &ticket), GOSSIP_OK);
+    use(gossip, FULL_AT + 1);
+    assert_int_equal(use(gossip, FULL_AT + 1), 0);
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    assert_int_equal(gossip_result_pop(gossip, &result), 1);
+    assert_true(result.repeated);
+    story_end(story);
+}
+GUARD(repeated_request_waits_for_no_room, WORLD_SQLITE)
+
+static int scan_damaged(struct gossip_table *table, uint32_t space, const uint8_t *from,
+                        size_t from_size, gossip_entry_visit *visit, void *context)
+{
+    (void)table, (void)space, (void)from, (void)from_size, (void)visit, (void)context;
+    return GOSSIP_ERR_DAMAGED;
+}
+
+static void damaged_value_does_not_stop_the_limit(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+    struct gossip_table_ops sound = mocked_ops;
+
+    assert_int_equal(prune_with(gossip, keep_none), 2);
+    use(gossip, 0);
+    mocked_ops.scan = scan_damaged;
+    use(gossip, USABLE / 2);
+    mocked_ops = sound;
+    story_end(story);
+}
+GUARD(damaged_value_does_not_stop_the_limit, WORLD_SQLITE)
+
+static void other_files_count_against_the_limit(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+
+    others = MIB;
+    usage.used = (USABLE - STEP) / 2;
+    assert_int_equal(room_has_export(gossip), 1);
+    assert_int_equal(store_limit, LIMIT - MIB);
+    usage.free = 1;
+    assert_int_equal(room_has_export(gossip), 0);
+    usage.free = 0;
+    others = LIMIT / 2 - usage.used;
+    assert_int_equal(room_has_export(gossip), 1);
+    others++;
+    assert_int_equal(room_has_export(gossip), 0);
+    others = 2 * (uint64_t)LIMIT;
+    pass(story->world, gossip, STORY_SECOND_MS);
+    assert_int_equal(room_work(gossip), GOSSIP_OK);
+    assert_int_equal(store_limit, 1); /* 0 would be no limit. */
+    story_end(story);
+}
+GUARD(other_files_count_against_the_limit, WORLD_SQLITE)
+
+/* After a save without room the limit prunes more, but only if the limit was the reason. */
+static void full_disk_is_no_reason_to_prune(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+
+    room_note_full(gossip, false);
+    assert_int_equal(use(gossip, PRUNES_AT), 0);
+    usage.was_limited = gossip->room.is_full = true;
+    room_note_full(gossip, false);
+    assert_int_equal(use(gossip, PRUNES_AT), 0);
+    room_note_full(gossip, false);
+    assert_int_equal(use(gossip, PRUNES_AT - STEP), 0);
+    pass(story->world, gossip, 10 * STORY_MINUTE_MS);
+    assert_int_equal(use(gossip, PRUNES_AT), 0);
+    room_note_full(gossip, false);
+    assert_int_equal(use(gossip, PRUNES_AT - STEP + 1), 2);
+    story_end(story);
+}
+GUARD(full_disk_is_no_reason_to_prune, WORLD_SQLITE)
+
+static void delete_and_removal_get_the_reserve(struct story *story)
+{
+    static const char large[GOSSIP_PAYLOAD_DEFAULT];
+    struct world *world = begin_with(story, 2, (struct world_options){.store_max = LIMIT});
+    struct gossip *gossip = pause_all(world);
+    int error = GOSSIP_OK;
+
+    put(gossip, "a", 0);
+    world_fill_disk(world, 0, 0);
+    for (unsigned i = 0; i < 1000 && error == GOSSIP_OK; i++)
+        error = write_with(gossip,
+                           (struct gossip_publication){.data = large, .data_size = sizeof(large)});
+    assert_int_equal(error, GOSSIP_ERR_FULL);
+    assert_int_equal(write_with(gossip, (struct gossip_publication){.key = "a", .deletes = true}),
+                     GOSSIP_OK);
+    assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, world_cluster(world)), GOSSIP_OK);
+    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_DISK_FREED), 0);
+    gossip->is_uncounted = true;
+    room_brief(gossip);
+    assert_int_equal(check_reserve(gossip), GOSSIP_ERR_FULL);
+    story_end(story);
+}
+GUARD(delete_and_removal_get_the_reserve, WORLD_SQLITE)
+
+static enum gossip_need greatest_need;
+
+static void note_need(struct gossip_table *table, enum gossip_need need)
+{
+    (void)table;
+    greatest_need = need > greatest_need ? need : greatest_need;
+}
+
+static enum gossip_need need_of_run(struct gossip *gossip)
+{
+    greatest_need = GOSSIP_NEED_KEEP;
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    return greatest_need;
+}
+
+static void ordinary_batch_leaves_the_reserve(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+
+    mocked_ops.need = note_need;
+    assert_int_equal(need_of_run(gossip), GOSSIP_NEED_WRITE);
+    assert_int_equal(gossip_remove(gossip, key_of(story->world, 1), 1, world_cluster(story->world)),
+                     GOSSIP_OK);
+    assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
+    assert_int_equal(need_of_run(gossip), GOSSIP_NEED_WRITE);
+    gossip->read_only = true;
+    gossip->retry_ms = UINT64_MAX;
+    assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
+
+    room_note_full(gossip, false); /* Not even the reserve was enough. */
+    room_brief(gossip);
+    assert_false(gossip->node->space.has_reserve);
+    room_note_freed(gossip);
+    assert_true(gossip->node->space.has_reserve);
+    story_end(story);
+}
+GUARD(ordinary_batch_leaves_the_reserve, WORLD_SQLITE)
+
+static void limit_is_looked_at_after_each_commit(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+
+    pass(story->world, gossip, STORY_SECOND_MS);
+    use(gossip, 0);
+    usage.used = FULL_AT + 1;
+    put(gossip, "c", 0);
+    assert_true(gossip->room.is_full);
+    gossip->room.is_due = false;
+    usage.used = 0;
+    assert_int_equal(room_work(gossip), GOSSIP_OK);
+    assert_false(gossip->room.is_full);
+    story_end(story);
+}
+GUARD(limit_is_looked_at_after_each_commit, WORLD_SQLITE)
+
+/* The delete is only here, so it cannot be pruned, and the floor still has the value. */
+static void deleted_value_leaves_the_floor_only_in_need(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+    struct floor *floor = &gossip->node->floor;
+
+    assert_int_equal(prune_with(gossip, keep_none), 2);
+    assert_int_equal(write_with(gossip, (struct gossip_publication){.key = "a", .deletes = true}),
+                     GOSSIP_OK);
+    prune_with(gossip, keep_none);
+    gossip->room.is_full = true;
+    floor->still_ms = UINT64_MAX; /* A peer takes the floor. */
+    prune_with(gossip, keep_none);
+    assert_int_equal(floor->marks.kept, 2);
+    floor->still_ms = 0;
+    prune_with(gossip, keep_none);
+    assert_int_equal(floor->marks.kept, 1);
+    assert_int_equal(count_values(gossip), 1);
+    story_end(story);
+}
+GUARD(deleted_value_leaves_the_floor_only_in_need, WORLD_SQLITE)
+
+static void floor_that_is_being_taken_is_left_alone(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+    struct floor *floor = &gossip->node->floor;
+
+    use(gossip, 0);
+    floor->marks.is_littered = 1;
+    assert_true(retention_has_work(gossip));
+    floor->stage = FLOOR_FILLING; /* Its values gather on the side that a sweep empties. */
+    assert_false(retention_has_work(gossip));
+    floor->stage = FLOOR_RESTING;
+    room_note_full(gossip, false);
+    floor->stage = FLOOR_FILLING;
+    usage.was_limited = true;
+    pass(story->world, gossip, STORY_MINUTE_MS);
+    for (unsigned i = 1; i <= 5; i++) {
+        assert_int_equal(gossip->room.floor_ms, 0);
+        room_note_full(gossip, true);
+    }
+    gossip->options.store_max = GOSSIP_STORE_MAX_LEAST;
+    room_brief(gossip);
+    assert_int_equal(gossip->node->space.floor_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
+    assert_int_equal(gossip->node->space.batch_bytes, GOSSIP_STORE_MAX_LEAST / 32);
+    floor->marks.is_littered = 0;
+    use(gossip, MIB);
+    assert_int_not_equal(gossip->node->space.floor_ms, 0);
+    use(gossip, MIB / 2); /* Room ends the pause. */
+    assert_int_equal(gossip->node->space.floor_ms, 0);
+    story_end(story);
+}
+GUARD(floor_that_is_being_taken_is_left_alone, WORLD_SQLITE)
+
+static void wrong_options_are_refused(struct story *story)
+{
+    static const struct gossip_saver_ops short_ops = {offsetof(struct gossip_saver_ops, discard)};
+    static const struct gossip_retention unknown = {.size = sizeof(unknown), .flags = 2};
+    struct gossip_saver short_saver = {&short_ops};
+    const struct gossip_options rows[] = {
+        {.flags = 1 << 30},
+        {.joins = &(struct gossip_address){.ip = {[15] = 1}}, .join_count = 1}, /* No port. */
+        {.rate_max = GOSSIP_RATE_LEAST - 1},
+        {.saver = &short_saver},
+        {.retention = &unknown},
+        {.store_max = GOSSIP_STORE_MAX_LEAST - 1},
+        {.store_max = LIMIT}, /* Without a table that can keep it. */
+    };
+    struct gossip *gossip =
+        pause_all(begin_with(story, 1, (struct world_options){.store_max = LIMIT}));
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct gossip *other;
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct gossip_options row = rows[i];
+
+        row.size = sizeof(row);
+        row.crypto = gossip->options.crypto;
+        row.store = gossip->options.store;
+        row.table = row.store_max == LIMIT ? NULL : gossip->options.table;
+        row.time = gossip->options.time;
+        row.identity = gossip->options.identity;
+        assert_int_equal(gossip_create(&row, &other), GOSSIP_ERR_INVALID);
+    }
+    assert_int_equal(gossip_prune(gossip, &unknown, &pruned), GOSSIP_ERR_INVALID);
+    story_end(story);
+}
+GUARD(wrong_options_are_refused, WORLD_SQLITE)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(limit_prunes_only_when_it_must),
+        STORY_TEST(limit_waits_a_moment),
+        STORY_TEST(repeated_request_waits_for_no_room),
+        STORY_TEST(damaged_value_does_not_stop_the_limit),
+        STORY_TEST(other_files_count_against_the_limit),
+        STORY_TEST(full_disk_is_no_reason_to_prune),
+        STORY_TEST(delete_and_removal_get_the_reserve),
+        STORY_TEST(ordinary_batch_leaves_the_reserve),
+        STORY_TEST(limit_is_looked_at_after_each_commit),
+        STORY_TEST(deleted_value_leaves_the_floor_only_in_need),
+        STORY_TEST(floor_that_is_being_taken_is_left_alone),
+        STORY_TEST(wrong_options_are_refused),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
