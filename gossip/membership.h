@@ -17,7 +17,8 @@ extern "C" {
 enum gossip_member_state {
     GOSSIP_MEMBER_ACTIVE,
     GOSSIP_MEMBER_LEFT,
-    GOSSIP_MEMBER_EVICTED, /* Or the member that admitted it was: see gossip_standing(). */
+    /* It was put out, or the member that admitted it was: see gossip_standing(). */
+    GOSSIP_MEMBER_EVICTED,
 };
 
 /* Why a member keeps this node from pruning. */
@@ -99,7 +100,8 @@ enum gossip_progress {
     GOSSIP_PROGRESS_STUCK,     /* It has not advanced for thirty periods. */
     GOSSIP_PROGRESS_BUDGET,    /* It takes an author's events no faster than a budget allows. */
     GOSSIP_PROGRESS_TOO_OLD,   /* Its version cannot take a floor, or read limited members. */
-    GOSSIP_PROGRESS_UNHEARD,   /* No node hears it; this node hears none. */
+    /* For a member: no node hears it. For this node: it hears no member. */
+    GOSSIP_PROGRESS_UNHEARD,
 };
 
 /* The judgement of a member. Set size before the call. */
@@ -107,12 +109,13 @@ struct gossip_health {
     size_t size; /* sizeof(struct gossip_health) */
     enum gossip_progress progress;
     uint64_t for_ms; /* From BEHIND on: for how long it has lagged, stood still or been unheard. */
-    uint8_t author[GOSSIP_ID_SIZE]; /* An event that it lacks; */
-    uint64_t seq;                   /* 0: none is known. */
+    uint8_t author[GOSSIP_ID_SIZE]; /* The author of an event that it lacks. */
+    uint64_t seq;                   /* The seq of that event; 0: none is known. */
     size_t holder;                  /* The member that has that event. */
-    bool lacks_values;  /* Only this node: it has never had all values, lacks what peers had at
- its start, or takes a floor. Keys may be missing or old. */
-    bool has_caught_up; /* Only this node: with some member, since its start. */
+    bool lacks_values; /* Only this node: it has never had all values, lacks what peers had at
+its start, or takes a floor. Keys may be missing or old. */
+    /* Set only for this node: it has caught up with some member since its start. */
+    bool has_caught_up;
 };
 
 /* Judges a member that takes part; the last one is this node. It reads no store. NOT_FOUND (also if

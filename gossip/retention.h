@@ -25,7 +25,7 @@ struct gossip_retention {
     uint64_t keep_bytes;  /* The newest events stay that take about this much room. */
     uint64_t keep_events; /* The newest so many stay. */
     uint64_t keep_from;   /* Events from this delivery number on stay, for a reader of your own. */
-    bool prunes_unread;   /* Else the events stay that gossip_event_pop() has not passed. */
+    bool prunes_unread;   /* Also prune events that gossip_event_pop() has not shown yet. */
     /* A node that knows no member prunes nothing for so long after its start: its machine may have
      * been restored to a time before they came. If you prune all the time, set GOSSIP_ALONE_MS. */
     uint64_t alone_ms;
@@ -45,8 +45,8 @@ enum gossip_retention_flag {
 enum gossip_kept {
     GOSSIP_KEPT_NOTHING,   /* No event is left. */
     GOSSIP_KEPT_FOR_NOW,   /* This call has done enough. Run the node, and call again. */
-    GOSSIP_KEPT_RETAINED,  /* keep_ms, keep_bytes or keep_events. */
-    GOSSIP_KEPT_UNREAD,    /* keep_from, or gossip_event_pop(). */
+    GOSSIP_KEPT_RETAINED,  /* keep_ms, keep_bytes or keep_events keeps it. */
+    GOSSIP_KEPT_UNREAD,    /* It is unread, by keep_from or gossip_event_pop(). */
     GOSSIP_KEPT_MEMBER,    /* A member holds it back: see gossip_member.hold. */
     GOSSIP_KEPT_ONLY_COPY, /* No other member is known to have it. */
     GOSSIP_KEPT_BUSY,      /* The node starts, exports, or gives or takes a floor. */
@@ -81,14 +81,19 @@ struct gossip_room {
     uint64_t reserve; /* Held back, so that the node can prune and delete on a full disk. */
     /* The rest is 0 without gossip_options.store_max. */
     uint64_t limit;
-    uint64_t prunes_at;    /* Above this much used, the node prunes whatever would keep an event. */
-    uint64_t pruned;       /* Events that the limit has pruned in this run. */
-    bool is_full;          /* The limit is reached, and all publications but deletes are refused. */
-    enum gossip_kept kept; /* Then: why no more is pruned. NOTHING, FOR_NOW: values or forks. */
-    uint64_t values;      /* About what the values take; 0 while the store is far from its limit. */
-    uint64_t values_most; /* With more, a floor in which all have changed would not fit. */
-    uint64_t forks;       /* As values, for the contested events and copies that forks have left. */
-    uint64_t borrowed;    /* gossip_options.store_spare while the node may use it; else 0. */
+    /* When used exceeds this, the node prunes even events that retention or a member would keep. */
+    uint64_t prunes_at;
+    uint64_t pruned; /* Events that the limit has pruned in this run. */
+    bool is_full;    /* The limit is reached, and all publications but deletes are refused. */
+    /* If is_full: why no more is pruned. NOTHING and FOR_NOW mean that values or the remains of
+     * forks fill the store. */
+    enum gossip_kept kept;
+    uint64_t values; /* About what the values take; 0 while the store is far from its limit. */
+    /* Keep values below this. Otherwise a peer's floor in which all values have changed would not
+     * fit beside them. */
+    uint64_t values_most;
+    uint64_t forks;    /* As values, for the contested events and copies that forks have left. */
+    uint64_t borrowed; /* gossip_options.store_spare while the node may use it; else 0. */
 };
 
 /* Shows the room. INVALID (size; or the store's table cannot measure), IO, DAMAGED, NOMEM. */
@@ -101,9 +106,12 @@ uint64_t gossip_limit_pruned_until(const struct gossip *gossip);
 /* Whether this node lacks events that a peer has pruned. */
 enum gossip_gap {
     GOSSIP_GAP_NONE,
-    GOSSIP_GAP_WAITING, /* It waits whether another peer brings them, or to try again. */
-    GOSSIP_GAP_TAKING,  /* It takes the peer's floor. */
-    GOSSIP_GAP_IGNORED, /* It is not new, set back or long away, so the peer had to keep them. */
+    /* The node waits for another peer to bring them, or for its next attempt at the floor. */
+    GOSSIP_GAP_WAITING,
+    GOSSIP_GAP_TAKING, /* It takes the peer's floor. */
+    /* The node refuses the floor. It is not new, set back or long away, so the peer should have
+     * kept the events. See gossip_take_floor(). */
+    GOSSIP_GAP_IGNORED,
     GOSSIP_GAP_FORKED,  /* The two hold different events under one dot; the proof is pruned. */
     GOSSIP_GAP_UNABLE,  /* Its store cannot take a floor. */
     GOSSIP_GAP_UNSAVED, /* No room for the floor, or for the export before it. It is tried again. */
@@ -195,7 +203,7 @@ struct gossip_floor_recovery {
     void *context;
     uint64_t events; /* Events below the new store's floor. */
     uint64_t kept;   /* Of those, how many stay: values, and copies after forks or their lists. */
-    uint64_t lost;   /* At least so many more had stayed in the old store. */
+    uint64_t lost;   /* At least this many events that the old store had kept are lost. */
     uint64_t lost_authors; /* Authors whose part of the floor is lost. */
 };
 

@@ -11,8 +11,10 @@
 struct typed {
     const char *at; /* Start of the rest. */
     const char *end;
-    size_t line;   /* Number of the last line taken, from 1. */
-    char line_end; /* A carriage return in a text without line feeds. */
+    size_t line; /* Number of the last line taken, from 1. */
+    /* The character that ends lines: a line feed, or a carriage return if the text has no line
+     * feeds. */
+    char line_end;
 };
 
 /* text may be NULL where size is 0. */

@@ -11,7 +11,8 @@
 /* All pointers are lent. */
 struct anchor {
     uint64_t number; /* Of the author, in this store. */
-    uint64_t taken;  /* These three are the marks of the commit that wrote the anchor. */
+    /* taken, passed and side are the floor_marks of the commit that wrote the anchor. */
+    uint64_t taken;
     uint64_t passed;
     uint64_t side;
     struct wire_bytes certificate; /* May be empty. */

@@ -9,7 +9,8 @@ enum { SAMPLES_PER_KEEP = 32, HOUR_MS = 3600000 };
 
 static const struct blob_key arrivals_key = {SPACE_ARRIVALS, (const uint8_t *)"arrivals", 8};
 
-/* Without samples, earlier events count by their stamps alone. */
+/* Loads the saved samples. If there are none, events from before this run count as having arrived
+ * long ago, so their stamps alone decide. */
 static int load(struct gossip_node *node, struct arrivals *arrivals, uint64_t started_at)
 {
     struct writer blob = {0};
@@ -28,7 +29,7 @@ static int load(struct gossip_node *node, struct arrivals *arrivals, uint64_t st
     return found;
 }
 
-/* Without room the samples stay in memory. */
+/* Saves the samples. A full disk is no error: they then stay in memory only. */
 static int save(struct gossip_node *node, const struct arrivals *arrivals)
 {
     uint8_t bytes[ARRIVALS_MAX * 16];
@@ -47,7 +48,8 @@ static int save(struct gossip_node *node, const struct arrivals *arrivals)
     return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;
 }
 
-/* A long time without a look may be a time in which the node was down, or a wrong clock. */
+/* If the wall clock has advanced much more than our running time, either the node was down or the
+ * clock is wrong. So pruning by age pauses, to give time to correct the clock. */
 static void notice_jump(const struct gossip_node *node, struct arrivals *arrivals, uint64_t keep_ms,
                         uint64_t wall_ms)
 {

@@ -1,6 +1,7 @@
 /*
- * When events have arrived, roughly. An author's clock may be far behind, and our own may jump
- * ahead. By stamps alone, either would have fresh events pruned at once.
+ * Roughly when events arrived here, for pruning by age. The stamps of events are not enough: if an
+ * author's clock is far behind, or ours jumps ahead, fresh events would look old and be pruned at
+ * once.
  */
 #ifndef GOSSIP_ARRIVALS_H
 #define GOSSIP_ARRIVALS_H
@@ -12,13 +13,14 @@ enum { ARRIVALS_MAX = 40 };
 /* All zero: not loaded yet. */
 struct arrivals {
     struct {
-        uint64_t delivery;   /* The events up to this one */
-        uint64_t wall_ms;    /* had arrived by then. */
+        uint64_t delivery;   /* The number of the last delivery at wall_ms. */
+        uint64_t wall_ms;    /* When the sample was taken. */
     } samples[ARRIVALS_MAX]; /* The oldest first. */
     size_t count;
-    uint64_t looked_ms; /* The last look, by both clocks. */
+    /* When arrivals_look() last ran, by the monotonic clock and by the wall clock. */
+    uint64_t looked_ms;
     uint64_t looked_wall_ms;
-    uint64_t halt_ms;   /* After a jump: nothing is old before then. */
+    uint64_t halt_ms; /* After the wall clock has jumped, no event counts as old until this time. */
     uint64_t jumped_ms; /* How far the clock has jumped. The caller tells of it, and sets 0. */
 };
 

@@ -74,7 +74,9 @@ static int take_stamp(void *context, const struct gossip_record *record)
     return 1;
 }
 
-/* A restored node that knew no member may have pruned its branch. Its values are still kept. */
+/* A restored node that knew no member may have pruned its own branch, so that only its values are
+ * left. Any of them with a stamp after hlc cannot be in the floor's chain, and shows where we
+ * diverged. */
 static int note_later_values(struct gossip_node *node, struct author *author, uint64_t hlc)
 {
     struct kept_event kept = {0};
@@ -114,8 +116,8 @@ int diverged_begin(struct gossip_node *node, struct author *author, const struct
     return error < 0 ? error : diverged_note(node, author, last);
 }
 
-/* This process has written the events itself, and no member is known to have them. They can be in
- * the floor's chain only if the process was restored together with its memory. */
+/* Events that this process wrote, and that no member has confirmed, count as diverged too. They
+ * could be in the floor's chain only if the process was restored together with its memory. */
 void diverged_end(struct gossip_node *node, struct author *author)
 {
     uint64_t first = author->in_run.first_written;
@@ -144,7 +146,8 @@ void diverged_forget(struct gossip_node *node)
     issued_look_again(node);
 }
 
-/* Two events that follow last, and that nobody can have: no body has these inner hashes. */
+/* Makes a fork on purpose, so that all members cut our author right after last. We sign two made-up
+ * successors of last. No real body has their hashes, so nobody can hold them as events. */
 static void make_proof(const struct gossip_node *node, const struct author *author,
                        const struct excerpt *last, struct proof *ret_proof)
 {

@@ -18,11 +18,13 @@ int diverged_compare(struct gossip_node *node, const struct author *author, uint
 /* Whether this node mends the forks of a key: its present one, or the one before. */
 bool diverged_is_own(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
 
-/* Whether we may give up our chain of an author from seq on, although it is longer. */
+/* Whether we may give up our chain of an author from seq on for the chain of a peer's floor,
+ * although ours is longer. */
 bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq);
 
-/* For an own author whose chain a floor replaces. diverged_begin() looks at the floor's last event,
- * diverged_note() at each kept one, and diverged_end() decides on author->diverged. */
+/* These find the first event at which our own chain differs from the chain in a peer's floor, and
+ * set author->diverged. Call diverged_begin() with the floor's last event of the author,
+ * diverged_note() with each kept one, and then diverged_end(). */
 int diverged_begin(struct gossip_node *node, struct author *author, const struct excerpt *last);
 int diverged_note(struct gossip_node *node, struct author *author, const struct excerpt *kept);
 void diverged_end(struct gossip_node *node, struct author *author);
@@ -30,7 +32,8 @@ void diverged_end(struct gossip_node *node, struct author *author);
 /* Notes which events of such an author may be pruned to make room for that floor. */
 void diverged_note_covered(struct author *author);
 
-/* The floor is given up or taken: nothing is written again for it any more. */
+/* Call this when the floor is taken or given up. Clears author->diverged, so that no more copies
+ * are written for it. */
 void diverged_forget(struct gossip_node *node);
 
 /* Events of a later epoch may have seen the end of our longer chain, and would wait for ever at

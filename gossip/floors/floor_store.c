@@ -155,7 +155,9 @@ static int count_twin(void *context, const struct gossip_entry *entry)
                : GOSSIP_ERR_DAMAGED;
 }
 
-/* A recovery computes checkpoints again, so only a floor needs the twins. */
+/* Adds the new references to the commit, each with a second copy in the table. A recovery can
+ * compute other packed data again from the events, but a floor would be unreadable if its reference
+ * were lost. */
 static int add_references(const struct gossip_node *node, struct floor_commit *commit)
 {
     const struct references *references = node->contexts.references;
@@ -224,7 +226,7 @@ void floor_commit_clear(struct floor_commit *commit)
     *commit = (struct floor_commit){0};
 }
 
-/* Frees the anchor's bytes. */
+/* Adds an author's base and both copies of its anchor to the commit. Frees the anchor's bytes. */
 static int add_entries(struct gossip_node *node, struct floor_commit *commit, const uint8_t *id,
                        const struct base *base, const struct gossip_vclock *context,
                        struct writer anchor)
@@ -383,7 +385,7 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
 {
     int error = GOSSIP_OK;
 
-    stretches_forget(node); /* They may reach below the floor. */
+    stretches_forget(node); /* Cached stretches may name events that are now pruned. */
     for (size_t i = 0; i < commit->records.record_count && error >= 0; i++) {
         const struct gossip_record *record = &commit->records.records[i];
         struct author *author;
@@ -420,7 +422,8 @@ int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t 
         return error;
     author->stored = record.as.author;
     author->tail = author_stored_chain(author);
-    author->head_sealed = true; /* Its excerpt has the seal. */
+    /* The new last event is the one at the floor, whose anchor holds a seal. */
+    author->head_sealed = true;
     author_forget_unstored(author);
     author_note_saved(author);
     node->floor.swept = 0;
@@ -441,7 +444,8 @@ static int note_litter(void *context, const struct gossip_record *record)
     return litter->bytes >= SWEPT_BYTES;
 }
 
-/* Goes on from the author *number. Returns 1 if more are left. */
+/* Adds to the commit the removal of some pruned events that are still stored, beginning with the
+ * author *number. Returns 1 if more are left. */
 static int sweep_events(struct gossip_node *node, struct floor_commit *commit, uint32_t *number)
 {
     struct litter litter = {0};

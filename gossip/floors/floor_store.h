@@ -1,20 +1,21 @@
 /*
- * The floor in the store: its marks, and each author's base. docs/stores.md, "The floor".
+ * The floor in the store: its marks (struct floor_marks), and each author's "base", which is the
+ * state of its chain at the floor. docs/stores.md, "The floor".
  *
- * Only the driver saves here, between two batches. Errors: FULL (nothing has changed), DAMAGED, IO,
- * NOMEM; after the last three the node must be made again.
+ * Only the loop around the node saves here, between two batches. Errors: FULL (nothing has
+ * changed), DAMAGED, IO, NOMEM; after the last three the node must be made again.
  */
 #ifndef GOSSIP_FLOOR_STORE_H
 #define GOSSIP_FLOOR_STORE_H
 
 #include "gossip/values/kept.h"
 
-/* Finds whether the store can have a floor; and loads the marks and the bases, after the authors.
- */
+/* At a start: the first finds out whether the store can have a floor. The second loads the marks
+ * and the bases; call it after the authors are loaded. */
 void floor_start(struct gossip_node *node);
 int floor_load(struct gossip_node *node);
 
-/* Reads the marks from a space. Only a recovery has them in another than SPACE_MARKS. */
+/* Reads the marks from a space of the table. That is SPACE_MARKS, except during a recovery. */
 int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_marks *ret_marks);
 
 /* Reads the base that the store has for an author. base is all zero, or an earlier one. */
@@ -40,7 +41,8 @@ struct floor_commit {
     struct gossip_removal *removals;
     size_t removal_count;
     size_t removal_capacity;
-    bool is_urgent; /* The values that it keeps may take the room that is held for deletes. */
+    /* The commit may also use the room in the store that is held back for deletes. */
+    bool is_urgent;
 };
 
 /* Begins a commit that changes the events kept on this side. */
@@ -59,7 +61,7 @@ int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
 int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,
                        struct gossip_dot dot);
 
-/* Adds the base and the anchors that an author has, packed. */
+/* Adds an author's existing base and anchors to the commit again, in packed form. */
 int floor_commit_repack(struct gossip_node *node, struct floor_commit *commit,
                         const struct author *author);
 
@@ -72,19 +74,20 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
 /* The same for a commit that removes something. It may use the store's reserve. */
 int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit);
 
-/* Gives the node marks that have only passed or measured events. The next commit saves them. */
+/* Updates the marks in memory after a step that has only skipped or measured events, and removed
+ * none. The next commit saves them. */
 void floor_note_marks(struct gossip_node *node, const struct floor_marks *marks);
 
-/* Whether the store has the functions for room. The second says what the following saves are for.
- */
+/* The first returns whether the store holds room back for a full disk. The second tells the store
+ * what the next saves are for, which decides how much of that room they may use. */
 bool floor_has_reserve(const struct gossip_node *node);
 void floor_need(const struct gossip_node *node, enum gossip_need need);
 
-/* Gives the node the floors of a saved commit that has only raised them. */
+/* After a commit that has only pruned is saved, updates the authors' floors in memory. */
 int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
 
-/* Makes an author end at its floor, which is right before its cut. Its contested events become
- * leftovers; the last of them has this delivery number. */
+/* Drops the branch behind an author's cut, once its floor stands right before that cut.
+ * floor_sweep() later deletes the events. last_delivery is that of the last of them. */
 int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t last_delivery);
 
 /* Removes some leftovers: events below the floor or of a dropped branch, and entries of the spare

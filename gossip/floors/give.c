@@ -11,8 +11,9 @@
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
-/* A page of present values has so many keys, or so many excerpts, and one of a branch looks at so
- * many places: a few milliseconds of reading. */
+/* Limits that keep the work for one page to a few milliseconds. A page of present values has at
+ * most PAGE_KEYS keys or PAGE_EXCERPTS values. A page of a branch looks at up to PAGE_PLACES kept
+ * events. */
 enum { PAGE_KEYS = 128, PAGE_EXCERPTS = 16, PAGE_PLACES = 1024 };
 
 static void add_next(struct writer *page, enum query_kind kind, const struct place *after)
@@ -40,7 +41,9 @@ static int add_author(struct gossip_node *node, const struct author *author, str
     return error;
 }
 
-/* Authors that are cut come too: contexts may name their events, which nobody has. */
+/* Adds the authors after a place to the page. An author with a cut is included even if none of its
+ * events is pruned, because contexts in the floor may name its events, which the taker cannot get
+ * anywhere. */
 static int give_authors(struct gossip_node *node, const struct place *after, struct writer *page)
 {
     const struct authors *authors = &node->authors;
@@ -97,7 +100,8 @@ static int give_kept(struct gossip_node *node, const struct query *query, struct
     return result;
 }
 
-/* An entry's value is the number of its users, and the links. */
+/* Adds one stored entry of shared links to the page. Its first byte counts the kept events that use
+ * the links, and is not sent. */
 static int add_links(void *context, const struct gossip_entry *entry)
 {
     struct writer *page = context;
@@ -242,8 +246,8 @@ static int step_to_value(struct gossip_node *node, const uint8_t *author, struct
     return 1;
 }
 
-/* Returns 1 if more may follow. Values above our floor came with a peer's floor, and may be of
- * another branch. */
+/* Adds the kept values of author that lie behind its cut. Leaves out those above our floor of it,
+ * which came with a peer's floor and may be of another branch. Returns 1 if more may follow. */
 static int add_contested_values(struct gossip_node *node, const struct author *author,
                                 struct place *after, struct writer *page)
 {
@@ -305,7 +309,8 @@ static int add_floor_of_branch(struct gossip_node *node, const struct author *au
     return result;
 }
 
-/* The page stays empty if a pull can bring the branch. */
+/* Writes a page of what we have left of a forked author's branch. If we have pruned none of that
+ * branch, the page stays empty, since the owner can simply pull it. */
 static int give_branch(struct gossip_node *node, struct place after, struct writer *page)
 {
     const struct author *author =
@@ -402,7 +407,8 @@ int give_roster(const struct gossip_node *node, struct writer *bytes, struct ros
     return bytes->size == 0 ? GOSSIP_OK : roster_read(bytes->data, bytes->size, roster);
 }
 
-/* Adds the packed items of a plain page but its version and its end, which becomes *next. */
+/* Packs the items of a plain page, and appends them to page. Skips the version, and reads the query
+ * for the following page into *next. */
 static int add_packed(const struct roster *roster, const struct writer *plain, struct query *next,
                       struct writer *page)
 {

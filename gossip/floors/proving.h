@@ -11,8 +11,9 @@
  * here proves it), DAMAGED, IO, NOMEM. */
 int proving_write(struct gossip_node *node, struct gossip_dot dot, struct writer *writer);
 
-/* The same, but faster if the links of the excerpt earlier lead past the event. earlier is of an
- * event above the floor and has its links, or is all zero. It does not point into writer. */
+/* Like proving_write(), but reuses the links of an earlier excerpt if they pass through this event,
+ * which saves reading. earlier is all zero, or a complete excerpt of an event above the floor. It
+ * must not point into writer. */
 int proving_write_after(struct gossip_node *node, const struct excerpt *earlier,
                         struct gossip_dot dot, struct writer *writer);
 

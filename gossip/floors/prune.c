@@ -17,13 +17,13 @@ enum {
     MEASURED_BYTES = 524288,
 
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
-    /* SQLite's pages: their size, the room for rows in one, and what stays there of a longer row.
-     */
+    /* SQLite's layout: the size of a page, the room for rows in it, and the least part of an
+     * overflowing row that stays in the page. */
     PAGE_BYTES = 4096,
     PAGE_ROOM = 4061,
     LOCAL_LEAST = 489,
     INDEXED_BYTES = 14, /* Of ROW_BYTES, the part in an index. */
-    /* An event from further in the future was written by a wrong clock. */
+    /* If an event's time is further in the future than this, its author's clock was wrong. */
     FUTURE_MS = 60000,
 };
 
@@ -32,17 +32,18 @@ struct slice {
     const struct gossip_retention *retention;
     uint64_t wall_ms;
     struct gossip_pruned *pruned;
-    struct batch events; /* Copies: the store answers nothing else while it shows them. */
+    /* Copies of the events to judge. We cannot query the store from within its callback. */
+    struct batch events;
     size_t events_max;
     unsigned flags;
-    bool overtakes; /* It has passed an event that a present member lacks. */
+    bool overtakes; /* The slice prunes an event that a present member lacks. */
     struct raise raise;
-    struct gossip_vclock allowed; /* What the members are known to allow. */
+    struct gossip_vclock allowed; /* A cache: the members let us prune each author up to here. */
     uint64_t old_until;           /* The events up to this delivery number are old enough. */
     uint64_t stored;              /* Events above the floor, for pass_behind(). */
 };
 
-/* Counts as if all events on its page were as large. */
+/* Estimates the event's share of SQLite's pages, as if all rows in its page had the same size. */
 uint64_t prune_room_of(size_t size)
 {
     uint64_t row = ROW_BYTES - INDEXED_BYTES + size;
@@ -116,7 +117,9 @@ static int take_time(void *context, const struct gossip_record *record)
     return 1;
 }
 
-/* Returns 1 or 0. An event from the future is at least as old as one that was delivered later. */
+/* Returns 1 if an event is older than retention->keep_ms, else 0. An event with a time far in the
+ * future would block pruning. So we use the time of a later delivery instead, since the event is at
+ * least that old. */
 static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_ms)
 {
     uint64_t skipped = 0;
@@ -138,7 +141,7 @@ static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_m
     return time_ms <= slice->wall_ms && slice->wall_ms - time_ms >= slice->retention->keep_ms;
 }
 
-/* Former members count, but not the node's own former keys. */
+/* Whether this node has ever known another member. Its own former keys do not count. */
 static bool knows_others(const struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
@@ -163,8 +166,9 @@ static bool is_jammed(const struct peer *peer)
     return peer->state == GOSSIP_PEER_ALIVE && (peer->holdings.flags & RECEIPT_IS_JAMMED) != 0;
 }
 
-/* Jammed nodes wait for each other, so one must go first. A member that only neighbours hear gets
- * its events from these, and they keep them for it. */
+/* Whether we may prune events that a present member lacks. A size limit always allows that. With a
+ * jammed disk we may if the member is jammed too, or both would wait for each other. We also may if
+ * only our neighbours hear the member, since they keep the events for it. */
 static bool may_overtake(const struct slice *slice, const struct peer *peer)
 {
     return (slice->flags & PRUNE_FORCED) != 0 ||
@@ -214,8 +218,9 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
     return error < 0 ? error : GOSSIP_KEPT_NOTHING;
 }
 
-/* A limit lets one kind of only copy go: an own put that was to expire and is replaced, while all
- * members are absent. Not at a limited member. Returns an enum gossip_kept. */
+/* No other member has this event, so normally it must stay. At the size limit there is one
+ * exception: our own put with a ttl that has been replaced, while all members are absent. A limited
+ * member makes no exception. Returns an enum gossip_kept. */
 static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const struct frame *frame)
 {
     struct gossip_node *node = slice->node;
@@ -334,7 +339,8 @@ static uint64_t floor_in(const struct slice *slice, uint32_t author)
     return floor > 0 ? floor : slice->node->authors.items[author]->stored.floor;
 }
 
-/* Out of order, the rules keep as many events as they would, though not the newest. 1 or 0. */
+/* Returns 1 if retention lets an event go that is not the oldest here; else 0. We then keep as many
+ * events and bytes as retention asks for, though not exactly the newest. */
 static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *frame)
 {
     const struct gossip_retention *retention = slice->retention;
@@ -347,7 +353,8 @@ static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *
     return is_old_enough(slice, delivery, frame_time_ms(frame));
 }
 
-/* Whether a slice of this kind may take an event, as far as cuts and members decide: 1 or 0. */
+/* Returns 1 if cuts and members allow pruning this event; else 0. With is_spent, only events behind
+ * a cut that nobody needs qualify (spent.h). Without it, only events that count. */
 static int may_take(struct slice *slice, struct gossip_dot dot, bool is_spent)
 {
     const struct author *author = slice->node->authors.items[dot.author];
@@ -361,7 +368,8 @@ static int may_take(struct slice *slice, struct gossip_dot dot, bool is_spent)
     return kept < 0 ? kept : kept == GOSSIP_KEPT_NOTHING;
 }
 
-/* Takes an author's oldest event, if it may go and its causes are gone: 1 or 0. */
+/* Adds an author's oldest event to the slice, if it may be pruned and all that it has seen is
+ * pruned. Returns 1 if so, else 0. */
 static int take_oldest(struct slice *slice, uint32_t author, bool is_spent)
 {
     struct gossip_node *node = slice->node;
@@ -402,9 +410,10 @@ static int take_oldest(struct slice *slice, uint32_t author, bool is_spent)
     return result < 0 ? result : 1;
 }
 
-/* After a partition, two full nodes each hold the other's events behind their own, which only they
- * have. Neither could make room for the other by pruning in the order of delivery. That order also
- * passes over contested events. */
+/* Prunes author by author, instead of in the order of delivery. After a partition, two full nodes
+ * may each have own events first in that order, which must stay because nobody else has them. Then
+ * neither could make room for the other's. With is_spent, this prunes unneeded events behind cuts,
+ * which the usual order skips. */
 static int pass_behind(struct slice *slice, bool is_spent)
 {
     int result = 0;
@@ -439,7 +448,8 @@ static int run(struct slice *slice)
 
     if ((slice->flags & PRUNE_FORCED) != 0 && slice->node->stats.contested > 0)
         kept = pass_behind(slice, true);
-    /* Most calls end at the first event, so they read few. */
+    /* Usually the very first event must stay. So we read one event, and double the number from
+     * there. */
     for (size_t count = slice->pruned->events > 0 ? SLICE_EVENTS : 1;
          count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
          slice->events.record_bytes < SLICE_BYTES && !raise_is_full(&slice->raise);
@@ -509,7 +519,8 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     if (why_busy(node, retention, flags) != NULL)
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
-    /* A slice would read and remove all events that a taken floor has left below it. */
+    /* First delete, in small steps, the events that a taken floor has left in the store. Otherwise
+     * the next slice would have to remove them all at once. */
     if (node->floor.marks.is_littered && (node->floor.marks.taken > 0 || node->authors.cut != NULL))
         return floor_sweep(node);
     if (spent_has_work(node))

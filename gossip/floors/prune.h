@@ -8,17 +8,20 @@
 #include "gossip/state/state.h"
 
 enum prune_flag {
-    PRUNE_FORCED = 1,    /* By a limit: only the last copy of an event stays. */
-    PRUNE_IMPATIENT = 2, /* Also while a peer takes the floor. */
+    /* The store is at its size limit: prune even what members lack, unless we have the only
+     * copy. */
+    PRUNE_FORCED = 1,
+    PRUNE_IMPATIENT = 2, /* Prune even while a peer is taking our floor. */
     PRUNE_THINNING = 4,  /* See struct raise. key_index_prepare() must have succeeded. */
     PRUNE_URGENT = 8,    /* See struct floor_commit. */
-    PRUNE_JAMMED = 16,   /* The disk is full: members that are jammed too hold nothing back. */
+    /* Our disk is full. Do not keep events for members whose disks are jammed too. */
+    PRUNE_JAMMED = 16,
 };
 
 /* The room that an event of this size takes in the store, about. */
 uint64_t prune_room_of(size_t size);
 
-/* A peer needs our floor as it is, for so long from now. */
+/* Pauses pruning for ms, because a peer is reading our floor. */
 void prune_wait(struct gossip_node *node, uint64_t ms);
 
 /* Prunes one slice, as gossip_prune() does; retention->keep_from stands for all readers. Errors as
@@ -26,8 +29,9 @@ void prune_wait(struct gossip_node *node, uint64_t ms);
 int prune_slice(struct gossip_node *node, const struct gossip_retention *retention, unsigned flags,
                 uint64_t wall_ms, struct gossip_pruned *pruned);
 
-/* Whether retention would keep a stored event if there were so many more newer ones: 1 or 0. In
- * doubt about their sizes it does. DAMAGED, IO, NOMEM. */
+/* Returns 1 if retention would still keep the event with this delivery number after `more` newer
+ * events had arrived; else 0. If that depends on their sizes, the answer is 1. DAMAGED, IO,
+ * NOMEM. */
 int prune_retains(struct gossip_node *node, const struct gossip_retention *retention,
                   uint64_t delivery, uint64_t more);
 

@@ -23,7 +23,7 @@ struct raised_put {
     struct place place;
     struct gossip_dot dot;
     uint8_t hash[BESIDE_HASH_SIZE];
-    bool is_removed; /* It was kept before this slice. Else it is new. */
+    bool is_removed; /* True: a kept event that this slice removes. False: one that it adds. */
 };
 
 /* A put or delete that goes below the floor. */
@@ -102,8 +102,8 @@ static int remove_kept(struct raise *raise, const struct kept_event *kept)
     return error < 0 ? error : kept_remove(&raise->commit.changes, kept);
 }
 
-/* The list stands for its copies from now on. A kept one that does not fit is of another
- * branch, or the list is false: then reading on would be in vain. */
+/* Removes the kept copies that a list names, since the list now records that they were written.
+ * Stops at a copy that does not match, because the list is then false or of another branch. */
 static int remove_listed(struct gossip_node *node, struct raise *raise, const uint8_t *author,
                          const struct copy_list *list)
 {
@@ -185,8 +185,9 @@ static int step_to_seal(void *context, const struct gossip_record *record)
     return record->as.event.seal != NULL;
 }
 
-/* An excerpt hashes all events up to the next seal, also those that stay. The first seal is free:
- * otherwise each slice under a far seal would take only one event. */
+/* To prove a pruned event, we must read all events up to the next seal. This adds those bytes to
+ * the slice's work. The first seal is not counted, or a distant seal would limit each slice to one
+ * event. */
 static int count_seal(struct gossip_node *node, struct raise *raise,
                       const struct gossip_event_record *event)
 {
@@ -204,7 +205,7 @@ static int count_seal(struct gossip_node *node, struct raise *raise,
     return gossip_vclock_set(&raise->sealed, event->author, way.seq);
 }
 
-/* The slice replaces both copies of the author's event at the old floor. */
+/* Adds to the slice's work the author's old anchor, whose two copies the commit replaces. */
 static int count_old_floor(struct gossip_node *node, struct raise *raise, uint32_t author)
 {
     const uint8_t *id = node->authors.items[author]->stored.id;
@@ -212,7 +213,8 @@ static int count_old_floor(struct gossip_node *node, struct raise *raise, uint32
     int error =
         blob_get(node->floor.table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, &blob);
 
-    raise->read_size += 3 * blob.size; /* This read is the third. */
+    /* The commit reads both copies, and we have just read one. */
+    raise->read_size += 3 * blob.size;
     free(blob.data);
     return error;
 }
@@ -234,7 +236,7 @@ int raise_over(struct gossip_node *node, struct raise *raise,
     if (error >= 0)
         error = count_seal(node, raise, event);
     if (author_is_contested(node->authors.items[event->author], event->seq))
-        return error; /* It is no value, and replaces none. */
+        return error; /* An event behind a cut is no value, and replaces none. */
     if (error >= 0 && frame_is_copy_or_list(frame))
         error = keep_copy(node, raise, event, frame);
     if (error < 0 || !frame_copy_key(frame, replacer.key))
@@ -294,7 +296,8 @@ static int thin(struct gossip_node *node, struct raise *raise)
     return GOSSIP_OK;
 }
 
-/* Returns 1 or 0. The owner of a value behind a fork's cut may still write it again. */
+/* Returns 1 if a kept event must stay, else 0. One behind a fork's cut stays while its owner may
+ * still need it to write it again. */
 static int is_needed(struct gossip_node *node, const struct kept_event *kept, bool drops_deleted)
 {
     struct author *author = authors_get(&node->authors, kept->excerpt.author);
@@ -379,7 +382,7 @@ int raise_apply_lists(struct gossip_node *node)
 static int add_puts(struct gossip_node *node, struct raise *raise)
 {
     struct excerpt excerpt = {0};
-    uint8_t *bytes = NULL; /* Of excerpt. */
+    uint8_t *bytes = NULL; /* The memory that excerpt points into. */
     int error = GOSSIP_OK;
 
     if (raise->count > 0)
@@ -415,7 +418,8 @@ int raise_save(struct gossip_node *node, struct raise *raise)
         if (error >= 0)
             error = floor_commit_remove(&raise->commit, dot);
     }
-    /* A crash while taking a floor may have left entries. Without a floor, no mark shows that. */
+    /* This is the store's first floor. A crash while taking one earlier may have left entries
+     * behind without any mark, so plan a sweep. */
     if (!node->floor.exists)
         raise->commit.marks.is_littered = 1;
     if (error >= 0)

@@ -1,8 +1,7 @@
 /*
- * Raises the floor over the oldest events, and keeps the values as of the new floor. Those that
- * only events above the floor replace stay too: a cut may take these events away.
- *
- * Errors as in floor_store.h.
+ * Raises the floor over the oldest events, and keeps the puts that are values as of the new floor.
+ * That includes puts which an event above the floor has replaced, because a cut may still take that
+ * event back. Errors as in floor_store.h.
  */
 #ifndef GOSSIP_RAISE_H
 #define GOSSIP_RAISE_H
@@ -11,17 +10,20 @@
 
 struct raised_put;
 
-/* One slice. */
+/* One step of pruning, which is saved in one commit. */
 struct raise {
     struct floor_commit commit;
-    struct gossip_vclock floors; /* Those that rise. */
-    struct raised_put *puts;     /* What is to be kept, or no longer. */
+    struct gossip_vclock floors; /* The new floor of each author whose floor rises. */
+    /* The events that this step adds to the kept ones, or removes from them. */
+    struct raised_put *puts;
     size_t count;
     size_t capacity;
-    struct gossip_vclock sealed; /* The seals that its excerpts may lead to. */
-    size_t values_max;           /* 0: the default. */
-    bool is_thinning;            /* It keeps only present values. */
-    size_t read_size;            /* What it reads beside its own events, about. */
+    /* For each author, the last seal up to which read_size has counted the events. */
+    struct gossip_vclock sealed;
+    size_t values_max; /* The most values that one step may keep; 0: the default. */
+    /* To save room, also drop the puts that events above the floor have replaced. */
+    bool is_thinning;
+    size_t read_size; /* An estimate of the bytes that the step reads besides the pruned events. */
 };
 
 void raise_begin(const struct gossip_node *node, struct raise *raise);
@@ -37,13 +39,13 @@ bool raise_is_full(const struct raise *raise);
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);
 
-/* Removes some copies that came with a floor or from an earlier version, and that a list names.
- * Returns 0 once there is no such work. */
+/* A kept copy from the repair of a fork is needless once a kept list names it. Removes some such
+ * copies, which came with a floor or from an earlier version. Returns 0 when none is left. */
 int raise_apply_lists(struct gossip_node *node);
 
-/* For a store without room: removes some contested values that nobody needs (spent.h); and if
- * asked, those of deleted keys, before the floor has reached their deletes. Goes on after *place.
- * Returns 1 if more are left to look at. */
+/* Makes room in a full store by removing some kept values: those behind a cut that nobody needs
+ * (spent.h), and with drops_deleted those whose key a newer event has deleted. Continues after
+ * *place. Returns 1 if more are left to look at. */
 int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place);
 
 #endif

@@ -5,7 +5,9 @@
 enum { SLICE_BYTES = 262144 };
 
 struct repack {
-    bool has_values; /* They come first: only a plain base shows that some may be left. */
+    /* Kept values are still to be packed. They go before the bases, because after a restart only an
+     * unpacked base shows that work is left. */
+    bool has_values;
     struct place place;
     uint32_t author;
 };
@@ -18,7 +20,8 @@ static bool has_plain_base(const struct gossip_node *node, const struct author *
            !context_is_packed(base->context.data, base->context.size);
 }
 
-/* Returns 1 if the author's mentions are plain, and are other words when they are packed. */
+/* Packs an author's mentions into words. Returns 1 if they were unpacked so far and have become
+ * shorter; else 0. */
 static int pack_mentions(const struct gossip_node *node, const struct author *author,
                          struct words *words)
 {
@@ -123,7 +126,8 @@ int repack_work(struct gossip_node *node)
     else if ((error = add_values(node, repack, &commit)) >= 0)
         error = save(node, &commit);
     floor_commit_clear(&commit);
-    /* Whoever needs what is damaged is told. This work must not end the node at each start. */
+    /* Packing is optional, so a full or damaged store only ends it, and must not stop the node at
+     * every start. Whoever reads the damaged data gets the error. */
     gives_up = error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_DAMAGED;
     if (gives_up || repack->author == node->authors.count)
         repack_end(node);

@@ -13,21 +13,23 @@
 #include "gossip/format/page.h"
 #include "gossip/state/state.h"
 
-/* Whether a peer must not show this value, and no delete of ours is on its way: 1 or 0. The peer
- * has our cuts, our floor and the events of clock. A value below our floor that we do not keep
- * counts as replaced: the caller must know that none is missing. */
+/* Returns 1 if the value at place, which a peer shows, is revived and no delete of ours is on its
+ * way yet; else 0. The peer must have our cuts, our floor and the events of clock. A value below
+ * our floor that we do not keep counts as replaced, so the caller must be sure that we lack
+ * none. */
 int revived_is(struct gossip_node *node, const struct gossip_vclock *clock,
                const struct place *place);
 
 /* A count of the kept events. All zero: it has not begun. */
 struct recount {
-    uint64_t passed; /* The floor that is counted. */
+    uint64_t passed; /* The version of the floor when the count began. */
     struct place place;
     uint64_t sum;
 };
 
-/* Checks a slice of the kept events, because a row that the disk has lost must not lead to a
- * delete. Returns 1 once all are found, or 0. It begins anew if the floor has moved. */
+/* Verifies a part of the kept events against their saved checksum. If our disk had lost a value, we
+ * would take it for replaced and delete it everywhere. Returns 1 when all are verified, else 0.
+ * Begins anew if the floor has moved. */
 int revived_recount(struct gossip_node *node, struct recount *recount);
 
 /* Whether this node may write the delete now. */

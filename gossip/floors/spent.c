@@ -37,7 +37,7 @@ uint64_t spent_count_abandoned(const struct gossip_node *node)
     return count;
 }
 
-/* The first contested event that is stored, or would be. */
+/* The first seq behind the author's cut that is not pruned. */
 static uint64_t first_of(const struct author *author)
 {
     return most(author->stored.cut, author->stored.floor + 1);
@@ -48,8 +48,8 @@ static bool is_copied(const struct author *author)
     return author->copied.from != 0 && author->copied.from <= first_of(author);
 }
 
-/* A floor past the cut keeps the owner from verifying a branch that comes late. So copies let the
- * floor rise only if it has passed the cut already. */
+/* Once the floor is past the cut, the owner can no longer verify another branch that turns up late.
+ * So having copies lets an event go only if the floor is past the cut anyway. */
 bool spent_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
     return spent_is_abandoned(node, author, seq) ||
@@ -142,7 +142,8 @@ static int look_at(void *context, const struct gossip_record *record)
     return 0;
 }
 
-/* Goes backwards, because the last event of a branch is the last to get its copy. */
+/* Checks whether the events of a branch all have copies. It goes backwards, because the last event
+ * gets its copy last, so an unfinished repair shows at once. */
 static int search_branch(struct gossip_node *node, struct author *author)
 {
     int error = find_copies(node, author);

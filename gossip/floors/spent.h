@@ -1,8 +1,7 @@
 /*
- * Finds the contested events that nobody needs any more, and removes a fork's branch once the
- * copies of all its events are below the floor.
- *
- * Errors as in floor_store.h.
+ * Events behind a cut ("contested" events) stay stored so that their owner can write them again.
+ * This module finds those that are "spent": the owner never will, or has done so. It removes a
+ * fork's branch once the copies of all its events are below the floor. Errors as in floor_store.h.
  */
 #ifndef GOSSIP_SPENT_H
 #define GOSSIP_SPENT_H
@@ -13,17 +12,17 @@
  * it back, or the author was put out or has left. */
 bool spent_is_abandoned(const struct gossip_node *node, const struct author *author, uint64_t seq);
 
-/* Grows when more events may be abandoned. */
+/* A number that grows whenever spent_is_abandoned() may have become true for more events. */
 uint64_t spent_revision(const struct gossip_node *node);
 
 /* How many authors have abandoned what is behind their cut. */
 uint64_t spent_count_abandoned(const struct gossip_node *node);
 
-/* Whether a limit may raise the floor over a contested event. */
+/* Whether a store at its size limit may prune this event behind a cut. */
 bool spent_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq);
 
-/* Whether a contested event below the floor is abandoned, or has a copy there: 1 or 0. It keeps
- * the hashes of the copies in memory until the second call. */
+/* Returns 1 if a kept event behind a cut is no longer needed, because it is abandoned or its copy
+ * is below the floor; else 0. Caches the hashes of the copies until spent_forget_copies(). */
 int spent_is_kept_in_vain(struct gossip_node *node, struct author *author,
                           const struct excerpt *kept);
 void spent_forget_copies(struct gossip_node *node);
@@ -31,7 +30,8 @@ void spent_forget_copies(struct gossip_node *node);
 /* Call this for each copy that goes below the floor. */
 void spent_note_copy(struct gossip_node *node, const uint8_t *original);
 
-/* Looks at a part of a branch, or removes one. Call the second only if the first says so. */
+/* spent_work() checks a part of a branch for copies, or removes a branch that is fully copied. Call
+ * it only if spent_has_work(). */
 bool spent_has_work(const struct gossip_node *node);
 int spent_work(struct gossip_node *node);
 

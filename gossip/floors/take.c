@@ -68,7 +68,8 @@ static int take_proof(struct gossip_node *node, const struct page_item *item)
     return verdict == GOSSIP_DATAGRAM_FORGED ? GOSSIP_ERR_FORGED : GOSSIP_OK;
 }
 
-/* An event behind a cut needs no proof: nothing ever follows it. */
+/* Whether an author's last event in the floor is authentic. One behind a cut needs no signature,
+ * since it does not count and no event will be chained to it. */
 static bool is_proven(const struct gossip_node *node, const struct page_author *shown)
 {
     const struct author *author = authors_get(&node->authors, shown->last.author);
@@ -114,7 +115,8 @@ int take_author(struct gossip_node *node, struct take *take, const struct page_i
     if (memcmp(id, shown->last.author, sizeof(id)) != 0 ||
         (take->count > 0 && memcmp(shown[-1].last.author, id, sizeof(id)) >= 0))
         return GOSSIP_ERR_FORGED;
-    /* Without a seal, the cut of the author is needed. take_accept() has it. */
+    /* An event without a seal can be checked only against its author's cut, which take_accept()
+     * does. Here we only require that the author is known or evicted. */
     if (shown->last.seal != NULL
             ? !is_proven(node, &whole)
             : authors_get(&node->authors, id) == NULL && !cuts_key_is_evicted(node, shown->key))
@@ -144,14 +146,16 @@ static int find_id(const void *id, const void *shown)
     return memcmp(id, ((const struct page_author *)shown)->last.author, GOSSIP_ID_SIZE);
 }
 
-/* Whether anybody can have made a new author up: it has no seal, and no eviction names it. */
+/* Whether the giver could have invented this author: it is new to us, has no seal, and no eviction
+ * names it. */
 static bool is_unsigned(const struct gossip_node *node, const struct page_author *shown)
 {
     return shown->last.seal == NULL && authors_get(&node->authors, shown->last.author) == NULL &&
            cuts_of_key(node, shown->key, shown->epoch) <= 1;
 }
 
-/* Leaves out the unsigned authors that no context of another author leads to. NOMEM. */
+/* Drops the authors that the giver could have invented, unless the context of a proven author names
+ * them, directly or through others. NOMEM. */
 static int drop_unnamed(const struct gossip_node *node, struct take *take)
 {
     bool *stays = calloc(take->count + 1, sizeof(*stays));
@@ -270,9 +274,9 @@ static int compare_last(struct gossip_node *node, const struct author *author,
                : diverged_compare(node, author, last->seq, last->hash);
 }
 
-/* Whether the other node's chain of an author takes the place of ours: 1 or 0. EXISTS if they
- * differ and ours is longer, for other events may have seen its end. Only its owner can end such a
- * chain. */
+/* Returns 1 if the floor's chain of an author replaces ours, and 0 if ours stays. If the chains
+ * differ and ours is longer, other events may depend on its end. Only its owner may give up such a
+ * chain, and any other node gets EXISTS. */
 static int is_replaced(struct gossip_node *node, const struct author *author,
                        const struct excerpt *last)
 {
@@ -350,14 +354,16 @@ int take_admit(struct gossip_node *node, struct take *take, uint32_t giver)
                                      : is_unsigned(node, shown))
             unknown[count++] = shown;
     }
-    qsort(unknown, count, size, by_stamp); /* A budget is spent in the order of writing. */
+    /* Budgets are charged as of the time of writing, so the oldest author must come first. */
+    qsort(unknown, count, size, by_stamp);
     for (size_t i = 0; i < count && error >= 0; i++)
         error = admit(node, unknown[i], giver);
     free(unknown);
     return error;
 }
 
-/* Contexts pack best if the authors have their numbers in the order of their age. */
+/* Adds the floor's new authors to the node, and checks them. The oldest are numbered first, because
+ * contexts then pack best. */
 static int add_authors(struct gossip_node *node, struct take *take)
 {
     const size_t size = sizeof(const struct page_author *);
@@ -567,7 +573,9 @@ static int patch_event(const struct gossip_node *node, struct take *take, const 
     return GOSSIP_OK;
 }
 
-/* Copies stay, and so does what is behind a cut: its author may still write it again. */
+/* Decides whether one of our own kept events stays. If the giver's floor covers it, it stays only
+ * if the giver keeps it too. Copies always stay, and so do events behind a cut, which their author
+ * may still write again. */
 static int merge_event(struct gossip_node *node, struct take *take, struct kept_event *event)
 {
     const struct author *author = authors_get(&node->authors, event->excerpt.author);
@@ -686,7 +694,8 @@ static int turn_author(struct gossip_node *node, struct take *take, const struct
     struct page_author whole = *shown;
     int result = find_gone(node, shown, &gone);
 
-    /* What was short by the giver's roster need not be short here. */
+    /* Authors that were small as the giver packed them may be large in our store. So bound the
+     * commit's memory too. */
     if (result >= 0 && (take->commit.anchor_bytes > AUTHORS_BYTES_MAX ||
                         take->commit.records.record_count > AUTHORS_BYTES_MAX / PAGE_MENTION_SIZE))
         return GOSSIP_ERR_LIMIT;

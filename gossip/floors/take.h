@@ -26,8 +26,8 @@ enum take_state {
     TAKE_AUTHORS,  /* It gathers the authors, in memory. */
     TAKE_SWEEPING, /* It empties the spare side. */
     TAKE_KEPT,     /* It gathers the other node's kept events. */
-    TAKE_LINKING,  /* It saves the links that these share. */
-    TAKE_MERGING,  /* It decides which of our own stay. */
+    TAKE_LINKING,  /* It saves the hash links that prove those events. */
+    TAKE_MERGING,  /* It decides which of our own kept events stay. */
     TAKE_TURNING,  /* It waits until our own forked events are written again. */
     TAKE_DONE,     /* The store has the floor. The node must be made again. */
 };
@@ -37,24 +37,27 @@ struct take {
     struct arena arena;
     size_t arena_bytes;
     uint64_t plain_bytes;
-    const struct roster *roster; /* The caller may lend one that fits the authors. */
+    /* Lent by the caller, to keep the authors packed in memory; or NULL. */
+    const struct roster *roster;
     struct writer opened;
     struct page_author *authors; /* Ascending by id. As roster_keep_author() leaves them. */
     size_t count;
     size_t capacity;
-    struct gossip_vclock floors;   /* Of the other node. */
-    struct gossip_vclock own;      /* Those of own authors whose chains it replaces. */
-    struct gossip_vclock own_kept; /* The last value of each of them. */
-    bool has_other_branch;         /* As take_has_other_branch(), once it is accepted. */
-    bool has_dropped; /* Some authors were left out, because nothing vouches for them. */
+    struct gossip_vclock floors; /* The giver's floor of each author. */
+    /* The same, only for our own authors whose chain the floor replaces. */
+    struct gossip_vclock own;
+    /* For each author in own, the seq of its last value in the floor. */
+    struct gossip_vclock own_kept;
+    bool has_other_branch; /* As take_has_other_branch(), once it is accepted. */
+    bool has_dropped;      /* Some authors were left out, because nothing vouches for them. */
     struct floor_commit commit;
-    size_t unsaved;           /* Bytes of the items in it. */
+    size_t unsaved;           /* The bytes of the items that wait in commit. */
     struct taken_links links; /* The caller adds them, before the first kept event. */
     bool is_forced;           /* The caller sets it: as in struct floor_marks. */
-    bool shares_commits;      /* The same: small pages wait for more before they are saved. */
-    struct place place;       /* Of the last kept event that was looked at. */
+    bool shares_commits;      /* Set by the caller: several small pages are saved in one commit. */
+    struct place place;       /* The place of the last kept event that was looked at. */
     struct writer same; /* For a patch: kept_summand() of each event that both keep, in order. */
-    size_t same_passed; /* Bytes of these that the merge has passed. */
+    size_t same_passed; /* How many bytes of same the merge has used. */
     uint64_t kept;      /* Events of the new floor so far. */
     uint64_t sum;       /* Their floor_marks.sum. */
     uint64_t skipped;   /* When done: events that were never delivered here. */
@@ -75,7 +78,8 @@ bool take_skips(const struct gossip_node *node, const struct page_author *author
 /* Whether the floor ends in an event of ours, and we hold another one under that dot: 1 or 0. */
 int take_has_other_branch(struct gossip_node *node, const struct take *take);
 
-/* For a floor that may lack authors: leaves out all that depend on missing ones. NOMEM. */
+/* For a damaged floor that may lack authors: drops each author whose context names a missing one.
+ * NOMEM. */
 int take_narrow(const struct gossip_node *node, struct take *take);
 
 /* For the floor of a peer, before take_accept(): adds its new authors, on the budgets of their

@@ -9,12 +9,13 @@ enum { BYTES_MAX = 64 << 20, SAVED_AT_ONCE = 128 };
 
 /* Links are counted back from the seal: an excerpt with n links has the last n. */
 struct taken_seal {
-    const uint8_t *key;                  /* Followed by the links. */
-    uint8_t (*hashes)[GOSSIP_HASH_SIZE]; /* Of the events with 0, 1 ... links. */
+    const uint8_t *key; /* The author's id and the seal, followed by the links. */
+    /* hashes[n] is the hash of the event n links before the seal. */
+    uint8_t (*hashes)[GOSSIP_HASH_SIZE];
     uint8_t count;
-    uint8_t proven; /* So many of the hashes are. */
+    uint8_t proven; /* How many of those hashes are verified. */
     uint8_t users;
-    uint8_t used; /* The most links that a user has. */
+    uint8_t used; /* The most links that any kept value needs. */
 };
 
 void taken_links_clear(struct taken_links *links)

@@ -1,7 +1,8 @@
 /*
- * The links of a floor that is being taken. Up to 64 values share the links to one seal. These come
- * once, before the values, and wait in memory. So each link is followed once, each seal is checked
- * once, and the links are saved once.
+ * A kept value is proven by "links": the hashes that lead from it to its author's next seal. Up to
+ * 64 values share the links to one seal. When we take a floor, these come once, before the values,
+ * and wait here. So each link is followed once, each seal is checked once, and the links are saved
+ * once.
  */
 #ifndef GOSSIP_TAKEN_LINKS_H
 #define GOSSIP_TAKEN_LINKS_H

@@ -13,7 +13,7 @@ size_t ack_write(const struct ack *ack, uint8_t ret_message[ACK_SIZE_MAX])
     return HEAD_SIZE + ack->size;
 }
 
-/* Other flags belong to later versions. */
+/* Unknown flags are ignored, so that later versions can add some. */
 bool ack_read(struct reader message, struct ack *ret_ack)
 {
     if (message.size < HEAD_SIZE + ACK_BITS_LEAST / 8 || message.size > ACK_SIZE_MAX)

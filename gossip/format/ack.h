@@ -11,14 +11,15 @@ enum {
     ACK_BITS_LEAST = 128,
     ACK_BITS_MOST = GOSSIP_REPLAY_WINDOW,
     ACK_SIZE_MAX = 1 + 8 + 8 + ACK_BITS_MOST / 8,
-    ACK_BYTES = 2000, /* A node acks after each batch that completes so many bytes of parts. */
+    /* A node sends an ack at the end of a batch once this many bytes are unacknowledged. */
+    ACK_BYTES = 2000,
 };
 
 struct ack {
-    bool asks;         /* For an ack in return. */
-    uint64_t request;  /* Of the pull that its sender has open; 0: none. */
+    bool asks;         /* The sender wants an ack in return. */
+    uint64_t request;  /* The id of the pull whose answer the sender waits for; 0: none. */
     uint64_t greatest; /* The greatest counter that has arrived. */
-    size_t size;       /* Of bits. */
+    size_t size;       /* How many bytes of bits are in use. */
     uint8_t bits[ACK_BITS_MOST / 8];
 };
 

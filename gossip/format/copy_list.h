@@ -16,7 +16,7 @@ enum {
 };
 
 struct listed_copy {
-    uint64_t seq; /* Of the copy. Its author is that of the list. These ascend. */
+    uint64_t seq; /* The copy's seq in the chain of the list's author. Entries ascend by it. */
     uint8_t original[LISTED_HASH_SIZE];
 };
 

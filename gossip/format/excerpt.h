@@ -13,14 +13,17 @@ struct excerpt {
     const uint8_t *author; /* GOSSIP_ID_SIZE */
     uint64_t seq;
     const uint8_t *hash;
-    const uint8_t *previous;      /* Hash of the event before. */
-    const uint8_t *mentions_hash; /* As it is after this event. */
-    const uint8_t *seal;  /* Of the last link's event. NULL: only the record of a cut vouches. */
+    const uint8_t *previous; /* Hash of the event before. */
+    /* The hash of the authors that its author had mentioned, up to and including this event. */
+    const uint8_t *mentions_hash;
+    /* The author's signature on the event at the end of the links. NULL: only the record of a cut
+     * proves this event. */
+    const uint8_t *seal;
     size_t link_count;    /* Events after this one, up to the seal. */
     const uint8_t *links; /* PROOF_LINK_SIZE bytes each. NULL: they are stored elsewhere. */
     const uint8_t *body;
     size_t body_size;
-    struct frame frame; /* Of body; excerpt_read() fills it. */
+    struct frame frame; /* The parsed body; excerpt_read() fills it. */
 };
 
 /* Appends an excerpt to a writer that can grow. */

@@ -65,7 +65,8 @@ struct keyring_entry *keyring_parent(const struct keyring *keyring,
                                     : find_key(keyring, renewal->generation - 1, renewal->signer);
 }
 
-/* Children stand after their parents, so one pass from the end reaches all generations. */
+/* Each renewal's secret reveals the one before it. Newer keys stand later in the list, so one pass
+ * backwards derives all older secrets. */
 static void derive_secrets(const struct gossip_crypto *crypto, struct keyring *keyring)
 {
     for (size_t i = keyring->count; i-- > 0;) {

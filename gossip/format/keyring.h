@@ -15,10 +15,11 @@ struct keyring_entry {
     bool has_secret;
     uint8_t secret[GOSSIP_CLUSTER_SECRET_SIZE];
 
-    /* For a node. */
+    /* Only the keyring of a running node uses the remaining fields. */
     bool is_saved;
-    bool is_withheld;     /* Its secret is not saved or handed on yet: renewals.h. */
-    bool has_certificate; /* This key has signed a certificate of the node: */
+    bool is_withheld; /* Its secret is not saved or handed on yet: renewals.h. */
+    /* This key has certified the node, and certificate has that record's id. */
+    bool has_certificate;
     uint8_t certificate[GOSSIP_ID_SIZE];
 };
 
@@ -28,7 +29,8 @@ struct keyring {
     struct keyring_entry **items; /* Ascending by generation, then by id. */
     size_t count;
     size_t capacity;
-    uint32_t missed_generation; /* A record could not be verified with our keys of it; 0: none. */
+    /* The generation of a record that none of our keys could verify; 0: none. */
+    uint32_t missed_generation;
 };
 
 void keyring_clear(struct keyring *keyring);

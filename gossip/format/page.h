@@ -11,7 +11,7 @@ enum {
     PLACE_MAX = GOSSIP_VALUE_KEY_MAX + 1 + GOSSIP_ID_SIZE + 8,
     PAGE_ENOUGH = 30000, /* A page of this size gets no further item. */
     PAGE_LARGE = 240000, /* The same for QUERY_LINKS and QUERY_BARE. */
-    PAGE_MAX = 4 << 20,  /* Room for the largest event of an author that has named 100,000. */
+    PAGE_MAX = 4 << 20, /* Room for the largest event together with a context of 100,000 authors. */
 };
 
 /* Where a value stands among all values: its key, a zero byte, its author's id and its seq. Copies
@@ -38,8 +38,9 @@ enum query_kind {
     /* Instead of QUERY_KEPT, for peers that have RECEIPT_SHARES_LINKS. */
     QUERY_LINKS = 5, /* The links that kept events share. The place has a seal in hex as its key. */
     QUERY_BARE = 6,  /* As QUERY_KEPT, without these links. */
-    /* What is left of a pruned branch of the place's author: the values after the place, then the
-     * author, then its stored events. A place with the empty key and a seq lies among those. */
+    /* What is left of a pruned branch of the place's author. The answer has its kept values after
+     * the place, then a PAGE_AUTHOR, then its stored events. To continue within those events, give
+     * the empty key and a seq. */
     QUERY_BRANCH = 7,
 };
 
@@ -59,8 +60,10 @@ void query_write(const struct query *query, struct writer *writer);
 bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query);
 
 enum page_item_kind {
-    PAGE_VERSION = 1, /* 16 bytes that change with the floor, or else with the cuts. */
-    PAGE_PROOF = 2,   /* The proof that has cut the next author. */
+    /* 16 bytes that change when the floor does. On pages that are not of the floor, they change
+     * with the cuts. */
+    PAGE_VERSION = 1,
+    PAGE_PROOF = 2, /* The proof that has cut the next author. */
     PAGE_AUTHOR = 3,
     PAGE_VALUE = 4, /* The excerpt of a put. */
     PAGE_COPY = 5,  /* The excerpt of an event that was written again after a fork. */
@@ -98,12 +101,13 @@ enum { PAGE_MENTION_SIZE = GOSSIP_ID_SIZE + 8 };
 struct page_author {
     const uint8_t *key;
     const uint8_t *epoch;
-    struct excerpt last; /* Its event at the floor. seq 0: there is none, and no more is said. */
+    /* Its event at the floor. With seq 0 there is none, and the fields below are unused. */
+    struct excerpt last;
     bool is_first_epoch;
     uint64_t unsealed_size;
     size_t mention_count;
     const uint8_t *mentions; /* The context of last: id and seq, in the order of mention. */
-    struct page_item item;   /* From which it was read. */
+    struct page_item item;   /* The item that this struct was read from. */
 };
 
 void page_add_author(struct writer *page, const struct page_author *author);

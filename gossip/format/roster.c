@@ -5,14 +5,14 @@
 #include "gossip/base/array.h"
 
 struct roster_entry {
-    uint8_t id[GOSSIP_ID_SIZE]; /* First, for compare_ids(). */
+    uint8_t id[GOSSIP_ID_SIZE]; /* Must be the first field, for compare_ids(). */
     uint64_t seq;
     uint32_t rank;
 };
 
 /* Entries of the roster as they stand in an item: ascending by id, each id followed by a seq. */
 struct list {
-    uint32_t *places; /* In the roster's entries. */
+    uint32_t *places; /* Indexes into the roster's entries. */
     size_t count;
     size_t capacity;
     bool is_fixed; /* A seq is a u64. Else a varint. */
@@ -96,7 +96,8 @@ static bool list_add(struct list *list, uint32_t place)
     return true;
 }
 
-/* Sorts distinct numbers below the roster's count. A long list is quicker marked than compared. */
+/* Sorts distinct numbers below the roster's count. For a long list, marking them in a table is
+ * faster than qsort(). */
 static void list_sort(const struct roster *roster, struct list *list)
 {
     uint8_t *is_in = list->count > roster->count / 64 ? calloc(roster->count, 1) : NULL;
@@ -114,7 +115,8 @@ static void list_sort(const struct roster *roster, struct list *list)
 
 /* ---- Packing. ---- */
 
-/* The next entry of a long list stands soon after the last one. */
+/* Finds an id in the roster. Lists ascend by id, so we try the entries just after the last match
+ * before we bisect. */
 static const struct roster_entry *find_entry(const struct roster *roster, const struct list *list,
                                              const uint8_t *id)
 {
@@ -196,14 +198,15 @@ int roster_pack(const struct roster *roster, struct page_item *item, struct writ
     struct reader reader = {item->bytes, item->size, 0, false};
     struct writer exceptions = {0};
     struct list list = {0};
-    size_t start = 0; /* Of the bytes that are not written yet. */
+    size_t start = 0; /* Where the bytes begin that are not written yet. */
 
     buffer->size = 0;
     append_bytes(buffer, &item->kind, 1);
     while (reader.size - reader.offset > GOSSIP_ID_SIZE && !buffer->failed) {
         size_t offset = reader.offset;
 
-        /* No seq is 0, and hardly any has more than 56 bits. */
+        /* Guess the encoding of the seq. A varint never begins with 0, since no seq is 0, while a
+         * big-endian u64 nearly always does. */
         list.is_fixed = item->bytes[offset + GOSSIP_ID_SIZE] == 0;
         list.count = exceptions.size = 0;
         buffer->failed = !read_list(roster, &reader, &list, &exceptions) || exceptions.failed;

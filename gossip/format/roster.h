@@ -20,7 +20,8 @@ struct roster {
     struct roster_entry *entries; /* Ascending by id. */
     uint32_t *by_rank;
     size_t count;
-    uint8_t filter[4096]; /* A bit for the first 15 bits of each id. */
+    /* Rejects most unknown ids quickly: one bit for each 15-bit prefix of an id. */
+    uint8_t filter[4096];
 };
 
 void roster_clear(struct roster *roster);

@@ -28,9 +28,12 @@ struct token {
 
     /* A short cursor also covers the context of its base, for authors that it does not list: see
      * short_token.h. Code that looks only at entries takes too little as seen, never too much. */
-    struct token_entry base;       /* One of entries; seq 0: the token is not short. */
-    uint8_t hash[TOKEN_HASH_SIZE]; /* Of the text of its long form. */
-    size_t unseen_count; /* Entries behind count, sorted: authors of which it covers nothing. */
+    struct token_entry base; /* One of entries; seq 0: the token is not short. */
+    /* A hash of the text of the long form, to verify its expansion. */
+    uint8_t hash[TOKEN_HASH_SIZE];
+    /* So many more entries follow the first count, sorted. They name authors in the base's context
+     * of which the cursor covers nothing. */
+    size_t unseen_count;
 };
 
 /* Why a text was refused. */

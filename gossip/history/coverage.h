@@ -1,13 +1,15 @@
 /*
- * Which events the certificates of a key cover. Certificates only accumulate, and the widest
- * counts, so every order of arrival ends alike. docs/reference/protocol.md, "Limited members".
+ * Which events a member's certificates allow it to write ("cover"). An event is allowed if any
+ * certificate of its key covers it. Certificates are never lost, so all nodes end up with the same
+ * answer, in whatever order they got them. docs/reference/protocol.md, "Limited members".
  */
 #ifndef GOSSIP_COVERAGE_H
 #define GOSSIP_COVERAGE_H
 
 #include "gossip/state/state.h"
 
-/* Whether all certificates of peer have a limit. Its word about values then counts for nothing. */
+/* Whether peer may write only some keys, by all its certificates. We then do not believe what it
+ * says about values. */
 static inline bool coverage_is_limited(const struct peer *peer)
 {
     return peer->certificate.limit.is_set && !peer->has_unlimited;

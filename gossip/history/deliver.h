@@ -17,14 +17,17 @@ int deliver_event(struct gossip_node *node, uint32_t author, const struct chain 
  * DAMAGED, NOMEM. */
 int deliver_waiting(struct gossip_node *node, uint32_t author);
 
-/* Finds what our events have told: it is the context of the newest one. A start does not read it,
- * because that fails if an event is damaged, and the other events should still be shown. */
+/* Loads deliveries.told, the events that our own events have named so far, from the context of our
+ * newest event. A start does not do this, because a damaged event would then keep the node from
+ * showing the others. */
 int deliver_find_told(struct gossip_node *node);
 
-/* A new own epoch has begun, which has told nothing. */
+/* Call this when a new own epoch begins. Its events have named nothing yet, so deliveries.told is
+ * cleared. */
 void deliver_note_epoch(struct gossip_node *node);
 
-/* Own events have named all up to this delivery; and their causes were pushed with them. */
+/* The first notes that our own events have named all events up to this delivery. The second clears
+ * deliveries.causes after a push. */
 void deliver_note_told(struct gossip_node *node, uint64_t delivery);
 void deliver_note_pushed(struct gossip_node *node);
 

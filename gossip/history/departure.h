@@ -10,8 +10,9 @@
 /* Call this after each event of author that is delivered. NOMEM. */
 int departure_note(struct gossip_node *node, struct author *author, const struct frame *frame);
 
-/* A member has proven that this own author has left. Its last event cannot be delivered here any
- * more, because it or its causes are pruned. NOMEM. */
+/* A peer has proven that this node has left, which a restore had made it forget. The leave event
+ * cannot be delivered here, because it or its causes are pruned. So this notes the departure
+ * directly. NOMEM. */
 int departure_learn(struct gossip_node *node, struct author *author, uint64_t seq);
 bool departure_is_told(
     const struct gossip_node *node); /* Whether this node has left in that way. */
@@ -25,7 +26,8 @@ uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP
 /* The event by which this node has left; seq 0: it has not. */
 struct gossip_dot departure_own(const struct gossip_node *node);
 
-/* Saves the meta record that tells of such an event where the event is not stored. NOMEM. */
+/* Saves a meta record of an author's leave event, for a store that does not hold the event itself.
+ * NOMEM. */
 int departure_save(struct batch *batch, const struct author *author, uint64_t seq);
 
 /* At a start: whether a meta record is such a one, and loading it after the authors and peers. */

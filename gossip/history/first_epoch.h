@@ -25,7 +25,8 @@ int first_epoch_note(struct gossip_node *node, struct author *author, uint64_t s
 bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GOSSIP_ID_SIZE],
                       enum epoch_place *ret_place);
 
-/* Saves the meta record by which an observer knows it. NOMEM. */
+/* Saves whether an author is the first epoch of its key. An observer keeps no events, and could not
+ * find that out later. NOMEM. */
 int first_epoch_save(struct batch *batch, const struct author *author, bool is_first);
 
 #endif

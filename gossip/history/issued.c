@@ -29,7 +29,8 @@ const uint8_t *issued_original(const struct frame *frame, const uint8_t *hash)
 
 void issued_look_again(struct gossip_node *node)
 {
-    node->reissue.has_issued = false; /* An event written again may now be cut off. */
+    /* The new cut may have taken back some copies, so we must search them anew. */
+    node->reissue.has_issued = false;
     node->reissue.is_cut = true;
     node->reissue.cut_ms = node->now_ms;
     node->reissue.is_due = true;
@@ -107,7 +108,8 @@ int issued_note_branch(struct reissue *reissue, const struct known_branch *branc
     return GOSSIP_OK;
 }
 
-/* The events of a branch may be gone, and the owner still needs it to judge those of another. */
+/* Remembers a branch that one of our lists names. Its events may be pruned, but lineage.c needs to
+ * know its extent when it judges the puts of another branch. */
 static int note_listed_branch(struct gossip_node *node, const struct listed_branch *listed)
 {
     struct known_branch branch = {.author = authors_find(&node->authors, listed->author),
@@ -124,7 +126,8 @@ static void note_unlisted(struct unlisted *unlisted, struct gossip_dot dot,
 {
     if (unlisted->author != dot.author)
         *unlisted = (struct unlisted){.author = dot.author};
-    /* Only a version before 0.4.0 writes more copies without a list. */
+    /* We write a list before this fills up. Only copies from a version before 0.4.0 can be more,
+     * and those stay unlisted. */
     if (unlisted->count == LISTED_COPIES_MAX)
         return;
     unlisted->copies[unlisted->count].seq = dot.seq;
@@ -132,7 +135,8 @@ static void note_unlisted(struct unlisted *unlisted, struct gossip_dot dot,
     unlisted->weight += issued_weight(frame);
 }
 
-/* Notes the originals that an event names, as far as their copies count. */
+/* If the event is a copy or a list of copies, adds their originals to issued. Copies that are
+ * behind a cut themselves are left out. */
 static int note(struct gossip_node *node, struct issued *issued, struct gossip_dot dot,
                 const struct frame *frame)
 {
@@ -220,7 +224,8 @@ int issued_find_own(struct gossip_node *node)
 
 int issued_note(struct gossip_node *node, struct gossip_dot dot, const struct frame *frame)
 {
-    /* Before the first search there is no list yet. The search will find this event. */
+    /* Only our own events matter. Before issued_find_own() has run there is nothing to update, and
+     * it will find this event itself. */
     if (!node->reissue.has_issued || memcmp(node->authors.items[dot.author]->stored.key,
                                             node->identity->key, GOSSIP_KEY_SIZE) != 0)
         return GOSSIP_OK;

@@ -1,12 +1,14 @@
 /*
- * Which events behind a cut were written again.
+ * Tracks which events behind a cut ("originals") their owner has written again ("copies"), so that
+ * none is copied twice. publish/reissue.h explains the repair of a fork.
  */
 #ifndef GOSSIP_ISSUED_H
 #define GOSSIP_ISSUED_H
 
 #include "gossip/state/state.h"
 
-/* Copies or originals of less weight are left as they are: they take less room than an author. */
+/* Copies or originals that take fewer bytes than this are not worth listing or removing: their
+ * author alone takes more room. */
 enum { ISSUED_WEIGHT_LEAST = 4096 };
 
 /* About the room that an event takes below the floor. */
@@ -15,7 +17,8 @@ uint64_t issued_weight(const struct frame *frame);
 /* Whether the owner of a fork writes this contested event again. */
 bool issued_is_wanted(const struct frame *frame);
 
-/* The hash that copies of the event with this hash name. It is lent from hash or from frame. */
+/* Returns the hash by which a copy would name this event: its own, or its original's if it is a
+ * copy itself. The result points into hash or frame. */
 const uint8_t *issued_original(const struct frame *frame, const uint8_t *hash);
 
 /* Fills issued from the copies and lists of a key that count and are below the floor. DAMAGED, IO,

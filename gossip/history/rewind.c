@@ -21,11 +21,11 @@ struct step {
 };
 
 struct rewind {
-    const struct contexts *contexts; /* Those of the present call. */
+    const struct contexts *contexts; /* The node's contexts, valid only during the present call. */
     uint32_t author;
     struct gossip_vclock clock; /* The context of event last, without the event itself. */
     uint64_t last;              /* 0: none. */
-    size_t count;               /* Of steps. The last step is event last. */
+    size_t count;               /* The number of steps. The last one is that of the event last. */
     struct step steps[GOSSIP_CHECKPOINT_EVERY];
     struct entry *raised;
     size_t raised_count;

@@ -9,7 +9,7 @@
 #include "gossip/membership.h"
 #include "gossip/sync/door.h"
 
-/* The struct of the first version ends here. */
+/* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t) };
 
 static int check_right(const struct gossip_node *node, const struct gossip_cluster *cluster,
@@ -21,7 +21,8 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
     if (cluster != NULL)
         return renewals_check(node, cluster);
-    /* Rights count only in a certificate of the cluster's key. */
+    /* Only the cluster's key can give rights. So our right to admit must come from it, and we
+     * cannot pass rights on. */
     return !own->has_issuer && (own->rights & GOSSIP_RIGHT_ADMIT) != 0 &&
                    (rights & RIGHTS_MASK) == 0
                ? GOSSIP_OK
@@ -35,7 +36,8 @@ int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluste
     return error < 0 ? error : check_right(gossip->node, cluster, rights);
 }
 
-/* The new node trusts one renewal, so it gets the one whose key has signed our certificate. */
+/* A new node starts with a single cluster key. We give it the one that signed our certificate, so
+ * that it can verify us as its issuer. */
 static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
 {
     struct wire_hello own = {0};
@@ -48,7 +50,8 @@ static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
     grant->renewal = entry->renewal;
 }
 
-/* A member that expires admits no guest that outlasts it. */
+/* Caps the expiry in a new member's rights at our own, so that a member that expires cannot admit
+ * one that outlasts it. */
 static unsigned inherit_expiry(unsigned rights, unsigned own)
 {
     uint64_t expiry_ms = rights_expiry_ms(rights);
@@ -115,7 +118,7 @@ bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
     return identity_is_sound(crypto, identity);
 }
 
-/* The list keeps those that have become members. */
+/* Returns the refused node with this index, skipping those that have become members since. */
 static const struct stranger *find_stranger(const struct gossip_node *node, size_t index)
 {
     for (size_t i = 0; i < node->lasting.start.refused.count; i++) {
@@ -150,7 +153,8 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 {
     const struct stranger *stranger;
     struct grant grant;
-    /* A stranger may be the member that full nodes wait for before they prune. */
+    /* Admitting may use the reserve of a full disk. The stranger may be the very member that we
+     * must hand events to before we can prune. */
     int error = check_reserve(gossip);
 
     if (error >= 0)

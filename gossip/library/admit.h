@@ -37,8 +37,9 @@ int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
 bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
                   struct gossip_identity *identity);
 
-/* renew.c: a guest of a renewed key accepts only an inviter that this key has certified. A restore
- * can have undone that, so this repeats it. Errors as of admit_take(). */
+/* Gives this node a certificate from the renewed cluster key, if a restore has lost that. A node
+ * that is invited under this key accepts no other inviter. Defined in renew.c. Errors as of
+ * admit_take(). */
 int renew_certify_self(struct gossip *gossip, const struct gossip_cluster *cluster);
 
 #endif

@@ -106,7 +106,8 @@ int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *r
     siblings_clear(&siblings);
     gossip_vclock_clear(&search.clock);
     free(search.spared);
-    /* A write below the floor may have replaced the ancestor. */
+    /* We found no ancestor. If the key has a value below the floor, there may have been one that is
+     * pruned, so the answer is PRUNED. */
     if (error >= 0 && !is_found && gossip->node->floor.exists)
         error = kept_next(kept_of(gossip->node), key, &kept);
     kept_event_clear(&kept);

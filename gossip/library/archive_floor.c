@@ -28,7 +28,7 @@ static int read_author(struct floor_import *import, const struct archive_block *
     error = take_author(node, import->take, &block->item);
     if (error != GOSSIP_ERR_NOT_FOUND)
         return error;
-    import->is_unsound = true; /* That matters only if the floor is needed. */
+    import->is_unsound = true; /* Do not fail yet: we may turn out not to need this floor. */
     return GOSSIP_OK;
 }
 
@@ -102,8 +102,9 @@ static int complete(struct floor_import *import)
     if (error < 0)
         return error;
     take_end(import->gossip->node, import->take);
+    /* The floor would drop own events, which only a running node can write again. */
     if (import->gossip->node->reissue.has_diverged)
-        return GOSSIP_ERR_EXISTS; /* As in intake_accept(). */
+        return GOSSIP_ERR_EXISTS;
     error = intake_save(import->gossip, import->take);
     if (error >= 0)
         import->told.skipped = import->take->skipped;

@@ -8,7 +8,7 @@
 #include "gossip/format/archive.h"
 #include "gossip/library/intake.h"
 
-/* The struct of the first version ends here. */
+/* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { ARCHIVE_FLOOR_LEAST = offsetof(struct gossip_archive_floor, dropped) + sizeof(uint64_t) };
 
 /* Fills a program's struct, as far as its size goes. */

@@ -47,7 +47,7 @@ int consumer_start(struct gossip *gossip)
     return GOSSIP_OK;
 }
 
-/* Whether the store was set back: there is evidence, or a new epoch has just answered it. */
+/* Whether the store was set back: the node has found evidence, or has just opened a new epoch. */
 static bool was_set_back(const struct gossip *gossip)
 {
     return gossip->node->lasting.start.was_set_back ||

@@ -11,11 +11,12 @@
 #include "gossip/sync/reports.h"
 
 enum {
-    /* Between two removals, so that one record names many members. */
+    /* The pause between two removals, so that one record can name many members. */
     PAUSE_PERIODS = 10,
-    /* Members that have expired and may return. Each takes a bit in reports. */
+    /* The most members that we keep although they have expired, because they may return. Each costs
+     * a bit in every request for a report. */
     WAITING_MAX = 1000,
-    /* A member that has not heard us for long calls a few times in this time. */
+    /* Even a member whose hellos have slowed down fully sends a few in this time. */
     CALL_BACK_MS = 4 * GOSSIP_HELLO_MAX_MS,
 };
 
@@ -91,7 +92,8 @@ static void note_hearing(struct gossip *gossip)
         gossip->hearing_ms = gossip->node->now_ms;
 }
 
-/* A member that was only just missed gets time to call: an idle node hears a member rarely. */
+/* Whether a member has been silent past its expiry. An idle node hears a member rarely, so one that
+ * we have only just missed first gets time to call back. */
 static bool is_overdue(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t expiry_ms = rights_expiry_ms(peer->certificate.rights);
@@ -101,8 +103,9 @@ static bool is_overdue(const struct gossip_node *node, const struct peer *peer)
             node->now_ms - peer->presence.silent_ms >= least(expiry_ms, CALL_BACK_MS));
 }
 
-/* A silence proves nothing while this node is cut off or down. Afterwards members come back one by
- * one, and their hellos have slowed down. So each gets time for that. */
+/* Whether to remove a member now. Its silence proves nothing for the time in which we were cut off
+ * or down ourselves. So after we hear the cluster again, we wait until its hellos, which have
+ * slowed down, can have reached us. */
 static bool has_expired(const struct gossip *gossip, const struct peer *peer)
 {
     const struct gossip_node *node = gossip->node;
@@ -159,7 +162,8 @@ static int remove_expired(struct gossip *gossip, struct writer *keys,
 
     if (error >= 0)
         error = survey(gossip);
-    /* The last answer brings the next try. */
+    /* While the survey of our neighbours is open, we try again after each batch, so that its last
+     * answer takes effect at once. */
     gossip->expiry_ms =
         error == GOSSIP_ERR_NOT_FOUND
             ? 0
@@ -176,7 +180,8 @@ int expiry_free_name(struct gossip *gossip, size_t index, const struct gossip_cl
 {
     struct peer *peer = gossip->node->peers.items[index];
 
-    /* The newcomer is heard. If all workers are replaced, nobody else ever will be. */
+    /* The newcomer that wants the name shows that we are not cut off. We cannot demand another
+     * alive member, since all of them may have been replaced. */
     if (!hears_most(gossip->node, true) || !is_overdue(gossip->node, peer))
         return GOSSIP_ERR_EXISTS;
     return remove_expired(

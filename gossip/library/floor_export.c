@@ -113,7 +113,8 @@ static bool may_drop_values(const struct gossip_node *node, const struct take *t
     return false;
 }
 
-/* The events that the floor skips count as newer than all that are here. */
+/* Returns 1 if the user's retention would still keep this delivery after the floor is taken; else
+ * 0. The events that the floor skips count as newer than all that are here. */
 static int is_retained(struct gossip *gossip, const struct take *take, uint64_t delivery)
 {
     struct gossip_node *node = gossip->node;
@@ -184,7 +185,8 @@ int floor_export_work(struct gossip *gossip, const struct take *take)
         return 0;
     if (state->archive != NULL) {
         result = write_slice(gossip);
-        /* Only the floor ends a jam, so an export that does not fit must not hold it up. */
+        /* The export does not fit on the disk, and only taking the floor can make room. So we skip
+         * the export, unless values could be lost. */
         if (state->refused == GOSSIP_ERR_FULL && take->is_forced && room_may_skip_export(gossip) &&
             !may_drop_values(node, take)) {
             floor_export_end(gossip);

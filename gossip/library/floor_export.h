@@ -10,8 +10,8 @@
 struct floor_export {
     struct gossip_export *archive; /* NULL: none is being written. */
     uint64_t until;                /* The last export has the deliveries up to here. */
-    uint64_t events;               /* So many. */
-    bool is_done;                  /* It is whole, or a jam does without it. */
+    uint64_t events;               /* How many events that export has. */
+    bool is_done;       /* The export is complete, or was skipped because the disk is jammed. */
     int refused;        /* The saver's error, when floor_export_work() has returned one. */
     struct query query; /* The next values to look at. Kind 0: there are none. */
 };

@@ -1,4 +1,4 @@
-/* The one judgement of this node and of each member. */
+/* Judges the health of this node and of each member. Everything that shows health asks here. */
 #include "gossip/membership.h"
 
 #include <string.h>
@@ -16,7 +16,7 @@
 #include "gossip/sync/goals.h"
 #include "gossip/sync/greet.h"
 
-/* Lets gossip_run() begin the exchange if one is wanted now. */
+/* Calls goals_pursue(). If that asks for an exchange, makes gossip_run() due at once. */
 static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
 {
     enum exchange_state before = peer->exchange;
@@ -78,8 +78,8 @@ static void show_lack(const struct gossip_node *node, const struct lack *lack, s
     health->holder = holder;
 }
 
-/* An idle node hears a member only every few minutes, so the time counts from when it was missed.
- */
+/* For how long a member has been missing. An idle node hears a member only every few minutes, so we
+ * count from when we lost it, not from when we last heard it. */
 static uint64_t unheard_ms(const struct gossip_node *node, const struct peer *peer)
 {
     return least(absence_ms(node, peer),
@@ -129,7 +129,8 @@ static void judge_lack(struct gossip_node *node, const struct peer *peer,
     if (progress >= GOSSIP_PROGRESS_BEHIND &&
         budget_postpones_author(node, peer->number, lack->author, lack->has + 1))
         progress = GOSSIP_PROGRESS_BUDGET;
-    /* A budget is no fault, and must not hide one. */
+    /* Keep the worst result. STUCK always wins, because waiting for a budget is no fault and must
+     * not hide one. */
     if (worst->progress != GOSSIP_PROGRESS_STUCK &&
         (progress > worst->progress || progress == GOSSIP_PROGRESS_STUCK)) {
         worst->progress = progress;
@@ -137,7 +138,8 @@ static void judge_lack(struct gossip_node *node, const struct peer *peer,
     }
 }
 
-/* A peer with many authors lists them only for a node that asks. */
+/* A peer with many authors lists them all only on request. Without that list a busy node could not
+ * tell that it has caught up, so we pursue the goal of the start (mark 1). */
 bool health_poll_values(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
@@ -167,7 +169,7 @@ static void judge_self(struct gossip *gossip, struct gossip_health *health)
         }
         is_alone = false;
         if (node->has_left)
-            continue; /* It gets no more events. */
+            continue; /* A node that has left gets no more events, so it cannot lag. */
         judge_lack(node, peer, health);
         if (!node->goals.has_caught_up)
             (void)pursue(gossip, peer, 1);

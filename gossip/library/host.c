@@ -32,7 +32,8 @@ void host_serve(struct gossip *gossip, unsigned share)
 
 void host_disown(struct gossip *gossip)
 {
-    /* Some calls ask what the store can do before they fail. */
+    /* Some calls read the store's abilities before they check for failure, so they need a dummy
+     * store. */
     static const struct gossip_store_ops ops = {.abilities = GOSSIP_STORE_EVENTS};
     static struct gossip_store closed = {&ops};
 
@@ -231,7 +232,8 @@ bool *host_former_authors(const struct gossip *gossip)
 uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                               uint32_t number)
 {
-    /* A later epoch names more authors, but for those that a restore has made it forget. */
+    /* The latest epoch of a key has usually mentioned the most authors. A restore can make it
+     * forget some, so we allow for this many fewer. */
     enum { FORGOTTEN_MAX = 64 };
     const struct authors *authors = &gossip->node->authors;
     uint32_t found = UINT32_MAX;

@@ -36,8 +36,9 @@ int notices_copy_from_now(struct gossip *gossip);
 int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice);
 const char *host_notice_text(const struct gossip *gossip);
 
-/* Says whose publications follow: 0 for the program, else the number of a socket. Each has its own
- * limits of publications that wait. Only host_result_pop() has the results of sockets. */
+/* host_serve() says who makes the following publications: 0 for the program, else the number of a
+ * socket. Each such "share" has its own limits on waiting publications. Results for sockets come
+ * only from host_result_pop(). */
 enum { HOST_SHARES = 4 };
 void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
@@ -55,10 +56,11 @@ void host_disown(struct gossip *gossip);
 /* What the store says about its last failure. */
 const char *host_store_explanation(const struct gossip *gossip);
 
-/* Whether no further publication of this share may wait for members. */
+/* Whether the present share has reached its limit of writes that wait for members' receipts. */
 bool unconfirmed_is_full(const struct gossip *gossip);
 
-/* Ends the time of so many tickets, also if they are not saved yet: nobody waits for them. */
+/* The caller no longer waits for count publications from ticket on. Ends their wait for receipts,
+ * even if they are not saved yet. */
 void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
 
 /* Hands out the results that have their receipts or whose time is over; with gives_up, all. */
@@ -96,8 +98,8 @@ const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t d
 
 /* ---- Members and their records. ---- */
 
-/* Whether gossip_evict() could evict this key now. If not, returns its error; but EXISTS only the
- * eviction itself finds out. */
+/* Returns the error that gossip_evict() would give for this key now, or OK. It cannot foresee
+ * EXISTS. */
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                 const struct gossip_cluster *cluster);
 
@@ -135,13 +137,14 @@ bool host_hears_most(const struct gossip *gossip);
 void host_lend_key(struct gossip *gossip, struct gossip_cluster *(*read)(void *context),
                    void *context);
 
-/* The error that gossip_renew_cluster() would return; for a member, by the number of gossip_peer(),
- * the one that it causes. */
+/* The first returns the error that gossip_renew_cluster() would give. The second returns the error
+ * that one member would cause; index is as for gossip_peer(). */
 int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster *next,
                         bool trusts_silent);
 int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_silent);
 
-/* Up to which generation the node has all renewals. Its own key can bring a later one. */
+/* Up to which generation the node has all renewals. Its identity may hold a later one, with a gap
+ * before it. */
 uint32_t renew_count_held(const struct gossip *gossip);
 
 /* Takes a renewal whose key was replaced since. Its secret comes with the next one. FORGED (no key
@@ -179,7 +182,8 @@ bool host_has_successor(const struct gossip *gossip, const uint8_t key[GOSSIP_KE
 uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                               uint32_t number);
 
-/* Changes when the names of authors can, though no author or record was added. */
+/* A number that changes whenever the names of authors may have changed without a new author or
+ * record. */
 uint64_t host_names_revision(const struct gossip *gossip);
 
 /* The first version that reads the certificate of a limited member. */
@@ -213,10 +217,12 @@ int values_read_as_of(struct gossip_values *values, const struct gossip_vclock *
  * for what the node needs to know to find that out. */
 bool health_poll_values(struct gossip *gossip);
 
-/* Whether the node is new, and views still hold their first copy back. */
+/* Whether the node is new and has only just started, so that views wait for its values before they
+ * show anything. */
 bool host_is_early(const struct gossip *gossip);
 
-/* Whether a delete stands of the key that values shows. Beside a value, an expiry is none. */
+/* Whether the key that values shows has a delete that nothing has replaced. A delete by expiry does
+ * not count if the key also has a value. */
 bool values_have_delete(const struct gossip_values *values);
 
 /* Lets a listing with deletes leave out the keys that an earlier one has found deleted. */
@@ -238,7 +244,9 @@ struct event_notes {
     char key[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: it has none. */
     char id[2 * GOSSIP_ID_SIZE + 1];    /* As of gossip_reader_id(). */
     uint64_t ttl_ms;                    /* Of a put; or of the put that this delete has expired. */
-    bool is_void; /* Only of a reader: it is an expiry, and came after the value was renewed. */
+    /* Set only by readers: this delete by expiry had no effect, since the value had been
+     * renewed. */
+    bool is_void;
 };
 
 /* Reads the notes of a stored event. Errors as of gossip_event_key(). */
@@ -315,7 +323,8 @@ uint64_t host_reader_unread(const struct gossip_reader *reader);
 struct gossip_view;
 uint64_t host_view_unread(const struct gossip_view *view);
 
-/* The first one that the program needs, for a reader or gossip_event_pop(); UINT64_MAX: none. */
+/* The first delivery number that the program has yet to read, by a reader or gossip_event_pop();
+ * UINT64_MAX: none. */
 uint64_t host_first_unread(const struct gossip *gossip);
 
 #endif

@@ -35,7 +35,8 @@ int intake_accept(struct gossip *gossip, struct take *take)
         result = intake_step(gossip);
     if (result >= 0)
         result = take_accept(node, take);
-    /* The floor would bury own events. Only a running node writes them again. */
+    /* The floor would replace own events of another branch. Only a running node can write those
+     * again, so we refuse. */
     if (result >= 0 && node->reissue.has_diverged)
         return GOSSIP_ERR_EXISTS;
     if (result > 0)
@@ -59,7 +60,8 @@ int intake_close(struct gossip *gossip, struct take *take, int error)
     take_destroy(gossip->node, take);
     if (gossip->failed == GOSSIP_OK)
         gossip->failed = service_make_again(gossip);
-    /* The events above the floor come next. They may be the copies that seem to be due now. */
+    /* Do not repair forks yet. The events above the floor are imported next, and may contain the
+     * copies that seem to be missing. */
     gossip->node->reissue.is_due = false;
     return error < 0 ? error : gossip->failed;
 }

@@ -11,7 +11,7 @@
 /* Opens a batch, unless one is open, so that the node may be changed. */
 int intake_step(struct gossip *gossip);
 
-/* PRUNED too: the store cannot have a floor. */
+/* Like take_accept(). Also returns PRUNED if the store cannot have a floor. */
 int intake_accept(struct gossip *gossip, struct take *take);
 int intake_kept(struct gossip *gossip, struct take *take, const struct page_item *item);
 

@@ -12,7 +12,7 @@
 #include "gossip/members/revocations.h"
 #include "gossip/sync/receipts.h"
 
-/* The struct of the first version ends here. */
+/* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { MEMBER_LEAST = offsetof(struct gossip_member, away_ms) + sizeof(uint64_t) };
 
 size_t gossip_member_count(const struct gossip *gossip)
@@ -121,7 +121,7 @@ static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bo
 
     if (count < 0)
         return count;
-    /* A member has shown us this event. */
+    /* We learnt of our own leave event from a member, so at least that member has it. */
     if (is_direct && departure_is_told(node) && dot.author == departure_own(node).author &&
         dot.seq == departure_own(node).seq)
         return 1;

@@ -12,7 +12,7 @@ struct read_originals {
     uint8_t (*hashes)[GOSSIP_HASH_SIZE]; /* Sorted. */
     size_t count;
     size_t capacity;
-    uint64_t version; /* Of the cuts, and of the reader's places behind them. */
+    uint64_t version; /* Changes with the cuts, and with the reader's places behind them. */
 };
 
 /* Whether frame is a copy without a key, whose original the reader is not known to have read: 1 or

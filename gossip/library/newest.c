@@ -228,8 +228,10 @@ static int find_last(struct newest *newest, uint32_t *ret_last)
 
     while ((error = find_greatest(newest, last, &next)) >= 0 && next != NO_AUTHOR) {
         last = next;
+        /* Contested events are ordered by their key alone, since what they have seen may not be in
+         * this log. */
         if (newest->kind == GOSSIP_LOG_CONTESTED)
-            break; /* What contested events have seen may not be in this log. */
+            break;
     }
     *ret_last = last;
     return error;
@@ -330,8 +332,9 @@ int newest_next(struct newest *newest, struct gossip_event *ret_event)
         }
         if (error < 0)
             return error;
+        /* This can happen only if the store has an event before one that it has seen. */
         if (!newest->tails[last].is_asked_for)
-            return GOSSIP_ERR_DAMAGED; /* An event that has seen it was delivered earlier. */
+            return GOSSIP_ERR_DAMAGED;
     }
     return show(newest, last, ret_event);
 }

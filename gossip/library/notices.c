@@ -68,7 +68,8 @@ void notices_push_all(struct gossip *gossip, const struct gossip_effects *effect
         notice_push_text(gossip, &effects->notices[i], effects->texts[i]);
         has_changed = has_changed || effects->notices[i].kind == GOSSIP_NOTICE_TAKEN_BACK;
     }
-    /* A log has the keys already. A program needs one sign for all changes without an event. */
+    /* A cut has changed values without an event. The program gets GOSSIP_NOTICE_VALUES, as for all
+     * such changes. The server's log needs none, since it has just named the keys. */
     if (has_changed)
         push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, NULL);
 }

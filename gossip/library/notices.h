@@ -1,6 +1,6 @@
 /*
- * The notices that wait for the program. One without a text needs no memory, so the node can still
- * say that it has none.
+ * The notices that wait for the program. A notice without a text needs no allocation, so the node
+ * can still report that it is out of memory.
  */
 #ifndef GOSSIP_NOTICES_H
 #define GOSSIP_NOTICES_H
@@ -13,8 +13,8 @@ struct text_notice;
 
 struct notices {
     struct gossip_notice ring[NOTICES_MAX];
-    uint64_t pushed; /* Into the ring, and */
-    uint64_t popped; /* out of it. */
+    uint64_t pushed; /* How many notices were ever put into the ring. */
+    uint64_t popped; /* How many were taken out. */
     struct text_notice *first;
     struct text_notice *last;
     size_t text_count;

@@ -117,7 +117,8 @@ int progress_pass_floor(struct progress *progress, const struct gossip *gossip,
 
         if (progress->passed[i].seq < floor.seq)
             report(context, MISFIT_PRUNED, (struct gossip_dot){i, floor.seq});
-        /* A taken floor may have another event under the same dot. */
+        /* Copy the entry even if the seq is the same, since a taken floor may have another event
+         * under that dot. */
         if (progress->passed[i].seq <= floor.seq)
             progress->passed[i] = floor;
     }
@@ -133,7 +134,8 @@ int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64
         struct token_entry *passed = &progress->passed[i];
         uint64_t last = delivery == 0 ? 0 : author_have(author);
 
-        /* An author's events are delivered in the order of their seqs. */
+        /* Bisect for the last event up to that delivery. An author's events are delivered in the
+         * order of their seqs. */
         for (*passed = progress_floor_of(author); passed->seq < last;) {
             uint64_t middle = passed->seq + (last - passed->seq + 1) / 2;
             struct stored stored;
@@ -159,7 +161,8 @@ static int check_fit(struct gossip *gossip, const struct author *author,
     struct stored stored;
     int error;
 
-    /* A node that lacks events of its own was set back, and may give their names to others. */
+    /* If the cursor names own events that we lack, our store was set back, and we may reuse their
+     * dots for other events. Events of others may simply come later. */
     *ret_misfit = memcmp(author->stored.key, gossip->node->identity->key, GOSSIP_KEY_SIZE) == 0
                       ? MISFIT_LOST
                       : MISFIT_AHEAD;
@@ -311,10 +314,12 @@ int progress_follow_floor(struct gossip *gossip)
     if (gone == known->last_gone && marks_version(marks) == marks_version(known) &&
         marks->taken == known->taken)
         return GOSSIP_OK;
-    /* A taken floor leaves events before the last one that is gone. Pruning takes them later. */
+    /* After a taken floor, some events before last_gone are still stored, and pruning them does not
+     * move last_gone. Then passed tells how far pruning has come. */
     if (gone == known->last_gone && marks->skips == known->skips)
         gone = marks->passed > known->passed && marks->passed < gone ? marks->passed : 0;
-    /* A cursor of another node may cover events with later delivery numbers. */
+    /* The reader may have missed nothing: a cursor from another node can cover events that were
+     * delivered later here. */
     if (gossip->progress.count > 0)
         error = progress_pass_floor(&gossip->progress, gossip, note_misfit, &may_miss);
     if (error < 0)

@@ -27,9 +27,9 @@ bool progress_has_passed(const struct progress *progress, struct gossip_dot dot)
 /* Notes that the reader has passed event, unless it has passed a later one of that author. */
 void progress_pass(struct progress *progress, const struct gossip_event *event);
 
-/* A cursor may cover events that arrive only later. If event shows that it meant others, this
- * forgets that any of the author's were passed, and returns true: read from the first event again.
- */
+/* A cursor may cover events that arrive only later. If such an event turns out to have another hash
+ * than the cursor says, the cursor meant another branch. This then forgets the reader's progress
+ * with that author, and returns true: read from the first event again. */
 bool progress_refute(struct progress *progress, const struct gossip_event *event);
 
 /* Passes all events up to a delivery number. */
@@ -46,8 +46,8 @@ int progress_resume(struct progress *progress, struct gossip *gossip, struct tok
 int progress_pass_floor(struct progress *progress, const struct gossip *gossip,
                         progress_report *report, void *context);
 
-/* Takes the reader of gossip_event_pop() over a floor that has risen. Pushes a notice if events are
- * gone that were waiting for it. */
+/* Moves the reader of gossip_event_pop() past events that were pruned. Pushes a notice if it had
+ * not read them all. */
 int progress_follow_floor(struct gossip *gossip);
 
 /* Finds the delivery number just before the first event that the reader has not passed. */
@@ -58,7 +58,8 @@ int progress_find_start(struct progress *progress, struct gossip *gossip, progre
 struct author;
 struct token_entry progress_floor_of(const struct author *author);
 
-/* Writes the cursor to room, which comes from malloc() and has so many bytes. Returns room. */
+/* progress_write_cursor() writes the cursor into room and returns it. room must come from malloc(),
+ * with the size that progress_cursor_room() gives. */
 size_t progress_cursor_room(const struct progress *progress, size_t authors);
 char *progress_write_cursor(const struct progress *progress, const struct gossip *gossip,
                             void *room);

@@ -14,12 +14,12 @@
 #include "gossip/membership.h"
 
 enum {
-    /* For each share. */
+    /* These two limits hold for each share: the program, or one socket. */
     WAITING_MAX = 65536,
     WAITING_BYTES_MAX = 64 << 20,
     TIMEOUT_MS = 10000,
     TIMEOUT_MAX_MS = 86400000,
-    /* The struct of the first version ends here. */
+    /* The size of the struct in its first release, which is the least that a caller may pass. */
     PUBLICATION_LEAST = offsetof(struct gossip_publication, context) + sizeof(const char *),
 };
 
@@ -142,7 +142,7 @@ static void append(struct gossip *gossip, struct publication *publication)
     gossip->shares[publication->share].unconfirmed += publication->received_by > 0;
 }
 
-/* before is NULL for the first. */
+/* Removes a publication from the queue. before is the one in front of it, or NULL. */
 static void take_out(struct gossip *gossip, struct publication *before,
                      struct publication *publication)
 {
@@ -237,8 +237,9 @@ bool publication_awaits_mending(const struct gossip *gossip)
            !leaving_may_begin(gossip->node);
 }
 
-/* gossip_result_pop() promises results in order, so the program's publications stay behind its own
- * leaving. Call this for each publication in turn; *is_ordered begins as false. */
+/* Whether a publication may pass a request to leave that is waiting in the queue. The program's
+ * publications may not pass its own request, because gossip_result_pop() promises results in order.
+ * Call this for each publication in turn; *is_ordered begins as false. */
 static bool may_overtake(const struct publication *publication, bool *is_ordered)
 {
     bool is_programs = publication->asker == ASKER_PROGRAM;

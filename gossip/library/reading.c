@@ -22,8 +22,9 @@ static void take_notes(const struct frame *frame, struct event_notes *ret_notes)
     ret_notes->is_void = false;
 }
 
-/* A node may have a new key when it writes a copy. The copy may name the former key, if that key is
- * out and has the same name. */
+/* The key that goes into an event's id. A node may have renewed its key before it writes a copy
+ * after a fork, and the copy then names the former key. We believe that only if the former key is
+ * out and had the same name. */
 static const uint8_t *key_of_original(const struct gossip_node *node, uint32_t author,
                                       const struct frame *frame)
 {
@@ -39,8 +40,9 @@ static const uint8_t *key_of_original(const struct gossip_node *node, uint32_t a
     return former != NULL && own != NULL && strcmp(former->name, own->name) == 0 ? origin : key;
 }
 
-/* The author's key is in it, so that no member can take the id of another's event. The value's key
- * is not: a copy of a replaced put has none. */
+/* Computes the id by which readers recognise a repeated event. It hashes the author's key, so that
+ * no member can forge the id of another's event. It leaves out the value's key, because the copy of
+ * a replaced put has none and must still get the same id. */
 static void write_id(const struct gossip *gossip, const struct gossip_event_record *record,
                      const struct frame *frame, struct event_notes *ret_notes)
 {
@@ -132,7 +134,8 @@ struct resuming {
     void *context;
 };
 
-/* A cursor that names another event than the stored one says nothing of that author. */
+/* The reader's cursor has turned out to mean another branch of this author, so we forget what it
+ * claimed there. */
 static void drop_claim(struct gossip_reader *reader, uint32_t author)
 {
     const struct token_entry *claim =
@@ -165,7 +168,8 @@ int reader_find_start(struct gossip_reader *reader)
     struct progress start = {0};
     int error = progress_reserve(&reader->progress, reader->gossip);
 
-    /* In a copy: the reader itself passes the floor only if it loses nothing, or accepts that. */
+    /* Work on a copy, because progress_find_start() skips pruned events. The reader itself may skip
+     * them only if it has read them, or has accepted the loss. */
     if (error >= 0)
         error = progress_reserve(&start, reader->gossip);
     if (error >= 0 && start.count > 0)
@@ -224,7 +228,8 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
 
 /* ---- Losses. ---- */
 
-/* After a restore the node lacks events that the reader has had. A floor over those is no loss. */
+/* Counts the pruned events that the reader has not had. After a restore, its cursor may cover
+ * events that this store never got again. A floor over those is no loss. */
 static uint64_t count_lost(const struct gossip_reader *reader)
 {
     const struct authors *authors = &reader->gossip->node->authors;
@@ -235,15 +240,15 @@ static uint64_t count_lost(const struct gossip_reader *reader)
             token_find(&reader->claimed, authors->items[i]->stored.id);
         struct token_entry floor = progress_floor_of(authors->items[i]);
         const struct token_entry *passed = &reader->progress.passed[i];
-        /* What it has passed only by its cursor counts only if the floor agrees. */
+        /* If only the cursor says that the reader has come this far, check its hash against the
+         * floor first. */
         bool is_claimed = claim != NULL && claim->seq == passed->seq &&
                           memcmp(claim->head, passed->head, TOKEN_HEAD_SIZE) == 0;
         uint64_t seq = is_claimed ? 0 : passed->seq;
 
         if (claim != NULL && claim->seq > seq &&
             (claim->seq != floor.seq || authors->items[i]->base == NULL ||
-             memcmp(claim->head, floor.head, TOKEN_HEAD_SIZE) ==
-                 0 || /* The base may be behind a cut. */
+             memcmp(claim->head, floor.head, TOKEN_HEAD_SIZE) == 0 || /* It may lie behind a cut. */
              token_entry_fits(claim, authors->items[i]->base->chain.hash)))
             seq = claim->seq;
         lost += floor.seq > seq ? floor.seq - seq : 0;
@@ -344,8 +349,8 @@ static int count_values(struct gossip_node *node, const char *key,
     return count;
 }
 
-/* A node that is cut off misses renewals, and deletes values that others have long replaced. Such
- * an expiry leaves all values that the reader has been shown. */
+/* Sets notes.is_void if this delete by expiry removes none of the values that the reader has seen.
+ * That happens when a node that is cut off expires a value which others have renewed since. */
 static int judge_expiry(struct gossip_reader *reader, struct gossip_dot dot)
 {
     struct gossip_node *node = reader->gossip->node;
@@ -363,7 +368,8 @@ static int judge_expiry(struct gossip_reader *reader, struct gossip_dot dot)
         result = count_values(node, reader->notes.key, &clock);
     gossip_vclock_clear(&clock);
     reader->notes.is_void = before > 0 && result == before;
-    /* This event is sound. If the key cannot be read, the reader gets the event as it is. */
+    /* The event itself is sound. If we cannot read the other values of its key, the reader gets it
+     * unjudged. */
     return result == GOSSIP_ERR_DAMAGED || result == GOSSIP_ERR_INDEXING ? GOSSIP_OK : result;
 }
 
@@ -469,7 +475,8 @@ int token_of_clock(struct gossip *gossip, size_t long_max, char **ret_token)
 
         entries[i].seq = clock->counters[i];
         memcpy(entries[i].id, author->stored.id, TOKEN_ID_SIZE);
-        /* Before a cut below the floor, the event counts as seen, though its hash is not known. */
+        /* If an author is cut below its floor, we no longer have the hash of its last counting
+         * event. The entry then has no hash. */
         if (node_keeps_events(gossip->node) && entries[i].seq >= author->stored.floor)
             memcpy(entries[i].head, author_head(author), TOKEN_HEAD_SIZE);
     }

@@ -13,18 +13,20 @@ struct gossip_reader {
     struct progress progress;
     struct token claimed; /* The cursor that it was opened with. */
     uint64_t after;       /* The delivery number of the last event that it has looked at. */
-    uint64_t shown;       /* Of the last one that it has shown: a saved cursor may end there. */
-    uint64_t floor;       /* It has lost nothing as of this version of the floor. */
-    uint64_t keep_from;   /* Pruning keeps the events from this delivery number on, */
-    uint64_t keep_ms;     /* until this time. */
-    uint64_t runs;        /* gossip.runs when keep_from was set. */
-    bool is_of_view;      /* It has no use for notes.is_void, nor for replaced puts. */
-    bool is_at_missed;    /* The event in copy stands for a write that it has missed. */
+    /* The delivery number of the last event shown. The program's saved cursor may end there. */
+    uint64_t shown;
+    /* The version of the floor at which we last checked that no unread event is pruned. */
+    uint64_t floor;
+    uint64_t keep_from; /* Pruning keeps the events from this delivery number on. */
+    uint64_t keep_ms;   /* When keep_from stops holding pruning back. */
+    uint64_t runs;      /* gossip.runs when keep_from was set. */
+    bool is_of_view;    /* It has no use for notes.is_void, nor for replaced puts. */
+    bool is_at_missed;  /* The event in copy stands for a write that it has missed. */
     struct read_originals originals;
     struct event_copy copy;
     struct gossip_vclock clock;
     struct event_notes notes;
-    char *cursor; /* Room for one of so many authors. */
+    char *cursor; /* A buffer for a cursor of up to cursor_authors authors. */
     size_t cursor_authors;
 };
 
@@ -37,10 +39,13 @@ int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock
 /* Makes values_go_to() show the values as of those events. NOMEM. */
 int values_set_back(struct gossip_values *values, const struct gossip_reader *reader);
 
-/* With these two, gossip_values_next() of a prefix shows only one key. The first moves to the next
- * key, and returns 1 or 0. The second moves to the key of an event, and returns whether no later
- * event of the values has written it. Errors as of gossip_values_next(). An unsorted listing makes
- * steps that show nothing, and fails with PRUNED if one of its events is pruned meanwhile. */
+/* These two move a listing to one key, and gossip_values_next() then shows only that key.
+ * values_go_on() moves to the next key, and returns 1, or 0 at the end. values_go_to() moves to the
+ * key of an event, and returns 1 if no event after that delivery has written the key. Errors as of
+ * gossip_values_next().
+ *
+ * An unsorted listing may stop at steps that show nothing, and fails with PRUNED if one of its
+ * events is pruned meanwhile. */
 int values_go_on(struct gossip_values *values, bool is_unsorted);
 int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery);
 

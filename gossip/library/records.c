@@ -36,7 +36,7 @@ int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size
 {
     struct archive_block block = {.kind = ARCHIVE_RECORD, .record = {bytes, size}};
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
-    /* The absence of a new member counts from now. */
+    /* Update the node's time first, because a new member's absence counts from that time. */
     int error = bytes[0] == GOSSIP_SIGNED_CERTIFICATE ? service_step_time(gossip) : GOSSIP_OK;
 
     if (error >= 0)

@@ -7,8 +7,8 @@
 
 enum {
     OLD_SPACES = SPACE_LINKS + 2,
-    ROWS = SPACE_RECOVERY,        /* Plus its space: where an old entry waits, */
-    LISTED = ROWS + OLD_SPACES,   /* and where its key does if the old index has it. */
+    ROWS = SPACE_RECOVERY,        /* An old entry waits in the space ROWS plus its old space. */
+    LISTED = ROWS + OLD_SPACES,   /* Likewise for the keys that the old table's index lists. */
     PIECES = LISTED + OLD_SPACES, /* By dot: the link of a kept event. */
     SAVED_ENTRIES = 512,
 };
@@ -51,7 +51,8 @@ static int refuse_same(void *context, const struct gossip_entry *entry)
                : 1;
 }
 
-/* A damaged row is worth a try only if a signature covers all that it says. */
+/* Whether to keep a salvaged entry. A row with a bad checksum is worth trying only if a signature
+ * will verify all of it, as for kept events and their links. */
 static bool is_of_use(enum salvaged_kind kind, const struct gossip_entry *entry)
 {
     struct place place;
@@ -106,7 +107,8 @@ int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,
     added.space += kind == SALVAGED_LISTED ? LISTED : ROWS;
     if (kind == SALVAGED_LISTED)
         added.value_size = 0;
-    if (kind == SALVAGED_DAMAGED) { /* Its key may have become that of another row. */
+    /* Damage may have changed its key into that of another row, which it must not overwrite. */
+    if (kind == SALVAGED_DAMAGED) {
         error = save_waiting(floor);
         if (error >= 0)
             error = table->ops->scan(table, added.space, added.key, added.key_size, refuse_same,
@@ -192,7 +194,8 @@ static int by_id(const void *a, const void *b)
     return order != 0 ? order : (x->seq < y->seq) - (x->seq > y->seq);
 }
 
-/* The commit that turns the sides writes an anchor, so the newest anchor knows the side too. */
+/* Reads the old marks, and corrects them from the newest anchor if they are lost or outdated. That
+ * works because each commit that switches sides also writes an anchor. */
 static int read_marks(struct left_floor *floor)
 {
     struct floor_marks *marks = &floor->marks;
@@ -245,7 +248,8 @@ int left_floor_read(struct left_floor *floor)
     return error < 0 ? error : read_marks(floor);
 }
 
-/* Leaves one anchor of each author: take_author() refuses a second one. */
+/* Keeps the highest valid anchor of each author. They are sorted so, and take_author() refuses a
+ * second anchor of one author. */
 static int verify_anchors(struct left_floor *floor, struct take *take)
 {
     size_t count = floor->count;
@@ -314,7 +318,8 @@ static int note_pieces(struct left_floor *floor)
     return result < 0 ? result : save_waiting(floor);
 }
 
-/* Up to 64 values share one row of links. Computes those links again whose events are kept. */
+/* One damaged row of links would cost up to 64 values their proof. So this rebuilds an excerpt's
+ * links from the other kept events, as far as those exist. */
 static int mend_links(struct left_floor *floor, struct excerpt *excerpt, uint8_t *links)
 {
     struct writer piece = {0};
@@ -378,8 +383,9 @@ static int save_event(struct left_floor *floor, struct take *take, struct kept_e
     return result < 0 ? result : offer(floor, take, &event->place, &mended);
 }
 
-/* A damaged file can show rows that were removed, and their signatures fit. So the rows speak for
- * themselves only if they add up to the sum in the marks. Else the index says which ones count. */
+/* Decides which salvaged rows count as kept. A damaged file can show deleted rows, whose signatures
+ * are still valid. So we take all rows only if they match the checksum in the marks, and otherwise
+ * only those that the old index lists. */
 static int choose_list(const struct left_floor *floor, struct kept *ret_list)
 {
     struct place place = {0};
@@ -403,8 +409,8 @@ static int is_in_patch(const struct left_floor *floor, uint32_t spaces, const st
 
 enum { PLACE_LOST, PLACE_SAVED, PLACE_EMPTY };
 
-/* The index lists a tombstone like a value. If a row of a patch is lost, the old one under it must
- * not come back. */
+/* Recovers the value at one place, and returns a PLACE_ constant. If a patch had a row here that is
+ * lost, it may have been a tombstone, so the older value beneath it must not come back. */
 static int save_place(struct left_floor *floor, struct take *take, struct kept_event *event)
 {
     int result = is_in_patch(floor, ROWS, &event->place);
@@ -418,7 +424,7 @@ static int save_place(struct left_floor *floor, struct take *take, struct kept_e
     return take == NULL ? PLACE_LOST : save_event(floor, take, event);
 }
 
-/* take is NULL: all are lost. */
+/* Recovers all kept events, and counts them in the report. If take is NULL, all count as lost. */
 static int save_events(struct left_floor *floor, struct take *take)
 {
     struct gossip_floor_recovery *report = floor->report;
@@ -445,7 +451,8 @@ static int install(struct left_floor *floor, struct take *take, size_t expected)
     bool knows_side = floor->has_marks ? !floor->is_mixed : floor->count >= expected;
     int error;
 
-    /* Delivery numbers go on, and so does the revision by which peers compare values. */
+    /* Carry the old counters over, so that delivery numbers are not reused, and the revision that
+     * peers see does not go back. */
     if (floor->marks.last_gone < GOSSIP_COUNTER_MAX)
         marks->passed = marks->last_gone = floor->marks.last_gone;
     marks->taken = floor->marks.taken;

@@ -19,16 +19,16 @@ struct left_floor {
     bool has_entries;
     struct table_changes waiting; /* Not saved yet. */
     struct arena arena;
-    struct references *references; /* Of the old store; NULL: it has none. */
-    struct roster roster;          /* By which the anchors are kept. */
+    struct references *references; /* The references of the old store; NULL: it has none. */
+    struct roster roster;          /* Used to keep the anchors packed in memory. */
     struct writer opened;
     struct anchor *anchors; /* Ascending by id. After left_floor_take(), only verified ones. */
     size_t count;
     size_t capacity;
     struct floor_marks marks;
-    bool has_marks;  /* Else marks is what the newest anchor says. */
-    bool is_mixed;   /* The marks are older than an anchor: so may any row be. */
-    bool has_pieces; /* The link of each kept event is noted. */
+    bool has_marks; /* The old marks were readable. Otherwise marks comes from the newest anchor. */
+    bool is_mixed;  /* The marks are older than an anchor, so any other row may be outdated too. */
+    bool has_pieces; /* The space PIECES has been filled, from which lost links are rebuilt. */
 };
 
 int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,

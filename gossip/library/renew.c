@@ -21,8 +21,8 @@ uint32_t gossip_generation(const struct gossip *gossip)
     return keyring_generation(&gossip->node->keyring);
 }
 
-/* The rights that the cluster has given a key. Those in a member's certificate mean nothing,
- * but its expiry does. */
+/* The rights for a key's new certificate. Only the cluster's key can give rights. So from a
+ * certificate that a member has issued, we keep just the expiry. */
 static uint32_t rights_of(const struct gossip_node *node, const struct certificate *certificate)
 {
     struct certificate direct;
@@ -68,7 +68,7 @@ int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_si
 {
     const struct peer *peer = gossip->node->peers.items[index];
 
-    /* Each version that sends receipts knows renewals. */
+    /* A member that has sent a receipt is new enough to understand renewals. */
     if (!holdings_takes_part(peer) || peer->holdings.has_receipt)
         return GOSSIP_OK;
     if (peer->holdings.seems_old)
@@ -184,7 +184,7 @@ int renew_check_node(const struct gossip *gossip)
     if (!node_keeps_events(node) || node->has_left)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_OBSERVER;
     if (cuts_key_is_evicted(node, node->identity->key))
-        return GOSSIP_OK; /* Which of its events count is settled. */
+        return GOSSIP_OK; /* The key is evicted already, so giving it up can lose no more events. */
     if (!epoch_may_write(node) || epoch_is_due(node) || node->amnesia.yielded_before ||
         node->reissue.waiting_count > 0)
         return GOSSIP_ERR_SET_BACK;
@@ -208,7 +208,8 @@ int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 
     if (cuts_key_is_evicted(node, key))
         return GOSSIP_OK;
-    /* Its guests then also outlive another eviction of the key, by a node that lacks them. */
+    /* Certify the members that this key has admitted with the cluster's key. Otherwise another
+     * eviction of the key, by a node that does not know them, would put them out. */
     for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != NULL; i++) {
         const struct peer *peer = node->peers.items[i];
 
@@ -245,8 +246,9 @@ int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cl
     struct gossip_identity *identity = NULL;
     int error = renew_check_node(gossip);
 
-    /* The eviction would take back own events that the node has yet to fetch, or hide a fork from
-     * members that have pruned. */
+    /* The node has written without confirmation, and may have been set back. Evicting its old key
+     * now could cut own events that it has yet to fetch, or hide a fork from members that have
+     * pruned. */
     if (error >= 0 && gossip->node->amnesia.alone_seq != 0 &&
         gossip->node->peers.current_count > 0 && gossip->node->standing.end == NULL)
         error = GOSSIP_ERR_SET_BACK;

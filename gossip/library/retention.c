@@ -13,7 +13,8 @@
 
 enum {
     RETRY_MS = 60000,
-    /* The structs of the first version end here. */
+    /* The sizes of the structs in their first release, which are the least that a caller may
+     * pass. */
     RETENTION_LEAST = offsetof(struct gossip_retention, prunes_unread) + sizeof(bool),
     PRUNED_LEAST = offsetof(struct gossip_pruned, member) + sizeof(size_t),
     FLOOR_LEAST = offsetof(struct gossip_floor, member) + sizeof(size_t),
@@ -29,7 +30,8 @@ static bool may_sweep(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
 
-    /* A floor that had no room may have used up what the reserve holds for deletes. */
+    /* We sweep even on a full disk if there is a reserve. The leftovers of a floor that did not fit
+     * may occupy the room that deletes need. */
     return node->floor.marks.is_littered && !floor_is_taking(&node->floor) &&
            (!node->space.is_read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
@@ -55,7 +57,8 @@ static int take_floor(struct gossip *gossip, struct gossip_notice *ret_notice)
     const struct take *take = gap_turning(gossip->node);
     int result = take == NULL ? 0 : floor_export_work(gossip, take);
 
-    /* gap_work() finds that out too, and gives the floor up. */
+    /* EXISTS means that the floor conflicts with our chain. gap_work() runs into the same error,
+     * and gives the floor up. */
     if (result == 0 || (result == GOSSIP_ERR_EXISTS && gossip->floor_export.refused == 0))
         return gap_work(gossip->node, ret_notice);
     if (gossip->floor_export.refused == 0)
@@ -82,7 +85,8 @@ int retention_work(struct gossip *gossip)
     if (!floor_is_taking(&node->floor))
         floor_export_end(gossip);
     if (result == GOSSIP_ERR_FULL) {
-        /* gap_work() has given the floor up by now. */
+        /* If gap_work() had no room, it has given the floor up already, and is_floor remembers
+         * that. */
         is_floor = is_floor || floor_is_taking(&node->floor);
         if (!is_floor)
             gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
@@ -98,8 +102,9 @@ int retention_work(struct gossip *gossip)
     return service_make_again(gossip);
 }
 
-/* The event that such a request repeats must stay until the node has looked for it. Requests that
- * wait for room would wait for themselves, so this looks for them. */
+/* Whether pruning must wait for a queued request with a once key. The request may repeat an earlier
+ * event, which must stay until the node has looked for it. If the requests are themselves waiting
+ * for room, that would be a deadlock, so we look at once. */
 static bool waits_with_once(const struct gossip *gossip)
 {
     for (const struct publication *request = gossip->next; request != NULL;
@@ -170,7 +175,8 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         gossip_members_ask(gossip);
     if (retention_must_wait(gossip, false))
         pruned.kept = GOSSIP_KEPT_BUSY;
-    /* After gossip_evict() the node is ahead of its store until the next run. */
+    /* Prune only if nothing is unsaved. After gossip_evict(), for example, the node is ahead of its
+     * store until the next run. */
     else if (node->step.is_taken || node->batch.record_count == 0)
         error = prune(gossip, &retention, &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)

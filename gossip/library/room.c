@@ -13,11 +13,13 @@
 enum {
     MIB = 1 << 20,
     MINUTE_MS = 60000,
-    /* Publications wait so long for an export, or for a peer that takes the floor; */
+    /* A full store delays pruning this long for an export, or for a peer that takes our floor. */
     PATIENCE_MS = 2000,
-    WAIT_MS = 5000, /* and so long after the limit has last pruned something. */
+    /* Publications wait for room until this long after pruning last made progress. */
+    WAIT_MS = 5000,
     SMALL_BATCH_BYTES = 65536,
-    /* After each batch. Together they remove more than a batch can bring. */
+    /* The most steps of pruning after one batch. Together they remove more than a batch can
+     * bring. */
     SLICES_MAX = 16,
     SLICE_VALUES = 128,
     ROOM_LEAST = offsetof(struct gossip_room, kept) + sizeof(enum gossip_kept),
@@ -33,21 +35,23 @@ static uint64_t less(uint64_t from, uint64_t part)
     return from > part ? from - part : 0;
 }
 
-/* Publications stop one step below what the store takes, so that peers' events still find room.
- * Pruning begins two steps below. */
+/* The distance between the levels of a limited store. Pruning begins two steps below the limit. Own
+ * publications stop one step below it, so that peers' events still find room. */
 static uint64_t step_of(const struct gossip *gossip)
 {
     return gossip->options.store_max < 1024 * MIB ? gossip->options.store_max / 16 : 64 * MIB;
 }
 
-/* The oldest events may all be values. Pruning needs room to get past them. */
+/* The size at which pruning begins. A value grows when it goes below the floor, and the oldest
+ * events may all be values. So we begin early enough to leave room for that growth. */
 static uint64_t prunes_at(const struct gossip *gossip, const struct gossip_usage *usage)
 {
     return less(usage->usable, 2 * step_of(gossip) + gossip->room.wanted +
                                    less(gossip->room.weighing.last.growth, step_of(gossip)));
 }
 
-/* Borrowed room moves no level at which the node prunes or refuses writes. */
+/* Measures the store, but leaves borrowed room out of usable. So borrowing does not raise the
+ * levels at which the node prunes or refuses writes. */
 static int measure(struct gossip *gossip, struct gossip_usage *ret_usage)
 {
     int error = table_of(gossip)->ops->measure(table_of(gossip), ret_usage);
@@ -90,7 +94,8 @@ int room_start(struct gossip *gossip)
     return GOSSIP_OK;
 }
 
-/* The node may have got the events of a floor in another way, so an old fall does not count. */
+/* Whether a floor has lately failed for lack of room. An old failure does not count, since the node
+ * may have got those events in another way. */
 static bool lacks_floor(const struct gossip *gossip)
 {
     const struct room *room = &gossip->room;
@@ -126,7 +131,8 @@ void room_brief(struct gossip *gossip)
                        .floor_ms = room->floor_ms});
 }
 
-/* Makes the limit prune further for a while, unless it leaves so much free already. */
+/* About doubles the extra room that pruning keeps free, unless that is `enough` already. It lasts
+ * for ten minutes. */
 static void want_more(struct gossip *gossip, uint64_t enough)
 {
     struct room *room = &gossip->room;
@@ -136,7 +142,8 @@ static void want_more(struct gossip *gossip, uint64_t enough)
     room->wanted_ms = gossip->node->now_ms + 10 * MINUTE_MS;
 }
 
-/* A floor, or a batch that is larger than usual, gets more room at each try. */
+/* If store_max has refused a floor or an unusually large batch, we prune further before each new
+ * attempt. */
 void room_note_full(struct gossip *gossip, bool is_floor)
 {
     struct room *room = &gossip->room;
@@ -146,7 +153,8 @@ void room_note_full(struct gossip *gossip, bool is_floor)
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
     room->is_limited = room->is_held && measure(gossip, &usage) >= 0 && usage.was_limited;
-    /* Only another try shows whether a disk has room again. */
+    /* After several failures, pause before the next floor. The pause is shorter for a full disk,
+     * since only an attempt shows whether it has room again. */
     if (is_floor && ++room->floor_falls >= ROOM_FLOOR_FALLS)
         room->floor_ms = now_ms + (room->is_limited ? 2 * MINUTE_MS : MINUTE_MS / 4);
     room->floor_used = 0;
@@ -165,7 +173,8 @@ static bool is_at_limit(const struct gossip *gossip)
                              : gossip->room.is_full && gossip->options.store_max != 0;
 }
 
-/* A node that was made again has yet to greet its peers. */
+/* Whether some member may soon confirm our events. Peers that are not reached yet count too,
+ * because a node that was just rebuilt has greeted nobody. */
 static bool may_get_receipt(const struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
@@ -235,7 +244,8 @@ int room_has_export(struct gossip *gossip)
 
 /* ---- Pruning. ---- */
 
-/* Goes through the kept values once, each time that there are new events. */
+/* Does one step of a pass that removes the kept values of deleted keys. A new pass begins only
+ * after new events. */
 static int drop_deleted(struct gossip *gossip, struct gossip_pruned *pruned)
 {
     struct room *room = &gossip->room;
@@ -251,8 +261,9 @@ static int drop_deleted(struct gossip *gossip, struct gossip_pruned *pruned)
     return more < 0 ? more : GOSSIP_OK;
 }
 
-/* A kept value takes more room than its event. So pruning may have to make room before it reaches
- * the deletes that do. */
+/* A value takes more room below the floor than as an event. So in a full store, pruning can fail
+ * before it reaches the deletes that would free room. This tries again without keeping replaced
+ * values, and then drops kept values of deleted keys. */
 static int prune_without_room(struct gossip *gossip, const struct gossip_retention *retention,
                               unsigned flags, uint64_t wall_ms, int error,
                               struct gossip_pruned *pruned)
@@ -308,7 +319,9 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
     return error;
 }
 
-/* A peer that was too slow for the floor finds more room, and so more time, at its next try. */
+/* If the store has been full for a while, stop waiting for exports and for peers that take our
+ * floor. If that interrupts such a peer, we keep more room free, so that its next attempt has more
+ * time. */
 static void lose_patience(struct gossip *gossip, const struct gossip_usage *usage)
 {
     struct room *room = &gossip->room;
@@ -321,8 +334,8 @@ static void lose_patience(struct gossip *gossip, const struct gossip_usage *usag
         want_more(gossip, usage->usable / 4);
 }
 
-/* Goes through the kept values, if some may be contested: once after each cut, floor or end of a
- * member, and when copies have stopped coming. Returns 1 if it has done a part of that. */
+/* Removes kept values behind cuts that nobody needs. A pass begins after each cut, floor or end of
+ * a member, and when the copies of a fork have stopped coming. Returns 1 if it has done a step. */
 static int purge(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
@@ -371,8 +384,9 @@ static int force_slice(struct gossip *gossip)
     if (!retention_must_wait(gossip, is_impatient))
         error =
             room_prune(gossip, &all, PRUNE_FORCED | (is_impatient ? PRUNE_IMPATIENT : 0), &pruned);
+    /* A repeated request blocks pruning. End the wait for room, so that it is answered first. */
     else if (room_is_awaited(gossip) && retention_must_wait(gossip, true))
-        room->wait_ms = 0; /* A repeated request gets its answer first. */
+        room->wait_ms = 0;
     room->kept = pruned.kept;
     if (error == GOSSIP_ERR_FULL) {
         if (!room->is_blocked)
@@ -418,8 +432,8 @@ static void note_level(struct gossip *gossip, const struct gossip_usage *usage)
     room->is_told = room_is_refused(gossip);
 }
 
-/* Ends the pause between two floors once room was made. What the last one has left does not count.
- */
+/* Ends the pause before the next attempt at a floor once the store has shrunk. Sweeping away the
+ * leftovers of the failed attempt does not count. */
 static void watch_pause(struct gossip *gossip, const struct gossip_usage *usage)
 {
     struct room *room = &gossip->room;
@@ -433,7 +447,8 @@ static void watch_pause(struct gossip *gossip, const struct gossip_usage *usage)
         room->floor_ms = 0;
 }
 
-/* A branch whose copies are pruned goes at once. Otherwise the status would warn of it. */
+/* Whether to prune another step. Even below the limit we go on to remove a fork's branch whose
+ * copies are pruned, or the status would keep warning of it. */
 static bool has_slice(const struct gossip *gossip, bool is_over)
 {
     return gossip->room.kept == GOSSIP_KEPT_FOR_NOW && (is_over || spent_has_work(gossip->node));
@@ -464,7 +479,8 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
     room->is_impatient =
         room->is_impatient && usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
     room->is_due = has_slice(gossip, usage->used > most);
-    /* The next exchange would tell too late what the members have by now. */
+    /* Pruning waits for another member to confirm our events. Ask now, since the store could be
+     * full before the next exchange. */
     if (usage->used > most && room->kept == GOSSIP_KEPT_ONLY_COPY &&
         (gossip->node->receipts.due_ms == 0 || room->pruned > pruned))
         gossip_members_ask(gossip);
@@ -490,7 +506,9 @@ static int weigh(struct gossip *gossip, const struct gossip_usage *usage)
     return more;
 }
 
-/* A full node is made again at each batch that it cannot save, before it has found its fork. */
+/* Whether we may have to give up an own branch for a floor. A full node is rebuilt after each
+ * failed save, and may never get as far as setting has_diverged. So a peer that differs in our own
+ * events counts too. */
 static bool may_have_diverged(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
@@ -501,8 +519,9 @@ static bool may_have_diverged(const struct gossip *gossip)
     return may;
 }
 
-/* The events of a fork stay until their copies have arrived. An owner that gives up its branch for
- * a floor must even write all copies first. If the limit refuses that, the spare room helps out. */
+/* Repairing a fork needs extra room: its events stay until their copies exist, and an owner must
+ * write all copies before it takes a floor. If store_max prevents that, this lets the store use
+ * options.store_spare for a while. */
 static void borrow_for_fork(struct gossip *gossip)
 {
     struct room *room = &gossip->room;
@@ -525,7 +544,8 @@ static void borrow_for_fork(struct gossip *gossip)
 
 /* ---- Shrinking. ---- */
 
-/* A node that prunes all the time uses its free room again at once. */
+/* Returns free pages to the file system, but only if there are many or the file is over its limit.
+ * A node that prunes all the time would need a few again at once. */
 static int shrink(struct gossip *gossip, const struct gossip_usage *usage)
 {
     struct room *room = &gossip->room;

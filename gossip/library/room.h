@@ -9,70 +9,78 @@
 #include "gossip/library/weighing.h"
 #include "gossip/retention.h"
 
-/* After so many floors without room, a limit has pruned all that it can for them. */
+/* Each floor that does not fit makes the node prune more. After this many failures that has stopped
+ * helping, so it pauses between attempts. */
 enum { ROOM_FLOOR_FALLS = 5 };
 
 /* All zero at first. */
 struct room {
     bool is_held;      /* The store holds back a reserve. */
-    bool is_exhausted; /* Not even the reserve has taken the last save. */
-    bool is_urgent;    /* The batch has a removal of a member. */
+    bool is_exhausted; /* The last save did not fit even into the reserve. */
+    bool is_urgent;    /* The batch removes a member, so it may use the reserve. */
     bool is_due;       /* room_work() has something to look at. */
     bool is_shrinking;
-    bool is_forcing;   /* The limit prunes right now. */
+    bool is_forcing;   /* The node is pruning right now to stay within store_max. */
     uint64_t retry_ms; /* Shrinking has found no room: do not try before then. */
-    uint64_t commits;  /* At the last look. */
+    uint64_t commits;  /* The store's count of commits when we last measured it. */
 
-    uint64_t others;      /* The files beside the store, */
-    uint64_t others_ms;   /* and when to measure them again. */
-    uint64_t wanted;      /* What a large save has needed, beyond the usual free room, */
-    uint64_t wanted_ms;   /* and when to forget that. */
+    uint64_t others;      /* The size of the node's files beside the store. */
+    uint64_t others_ms;   /* When to measure those files again. */
+    uint64_t wanted;      /* Extra room to keep free, because a large save did not fit. */
+    uint64_t wanted_ms;   /* When to forget wanted. */
     uint64_t floor_falls; /* Attempts in a row to take a floor that had no room. */
-    uint64_t floor_ms;    /* The next one waits until then, */
-    uint64_t floor_used;  /* or until the store uses less than it did in that pause. */
-    uint64_t small_ms;    /* The disk was full: batches are small until then. */
-    bool is_jammed;       /* As in struct space. */
-    uint64_t jammed_ms;   /* Until then, floors may follow from that. */
+    uint64_t floor_ms;    /* The next attempt waits until then. */
+    uint64_t floor_used; /* The room in use during that pause. If it falls, the pause ends early. */
+    uint64_t small_ms;   /* The disk was full: batches are small until then. */
+    bool is_jammed;      /* As in struct space. */
+    uint64_t jammed_ms; /* Until then the node counts as recently jammed: room_may_skip_export(). */
 
     bool is_near;
-    bool is_full;      /* No publication but a delete has room. */
-    uint64_t full_ms;  /* Since when. */
-    bool is_limited;   /* The limit has refused the last save that failed, not the disk. */
-    bool is_impatient; /* Exports and peers that take the floor have had their time. */
-    bool is_told;      /* Publications are refused, and a notice has said so. */
-    uint64_t wait_ms;  /* Publications wait for room until then. */
+    bool is_full;     /* No publication but a delete has room. */
+    uint64_t full_ms; /* When is_full became true. */
+    bool is_limited;  /* The last failed save hit store_max, not a full disk. */
+    /* We have waited long enough for exports and for peers that take our floor, and prune
+     * anyway. */
+    bool is_impatient;
+    bool is_told;     /* Publications are refused, and a notice has said so. */
+    uint64_t wait_ms; /* Publications wait for room until then. */
     enum gossip_kept kept;
     uint64_t pruned;
     uint64_t pruned_until;
-    uint64_t tell_pruned_ms; /* Not before these times. */
+    /* The earliest times for the next notices of pruning and of a full store. */
+    uint64_t tell_pruned_ms;
     uint64_t tell_full_ms;
 
     struct weighing weighing;
-    bool is_blocked; /* Pruning has had no room for the values that it keeps. */
-    bool may_borrow; /* They were weighed since, and it will free more than they take. */
+    bool is_blocked; /* Pruning has failed, because the values that it must keep did not fit. */
+    /* Weighing has since shown that pruning will free more than those values take, so it may use
+     * the room held for deletes. */
+    bool may_borrow;
 
-    uint64_t diverged_ms; /* Until then, a floor may make the node give up a branch of its own. */
-    uint64_t borrowed;    /* Of gossip_options.store_spare, */
-    uint64_t borrowed_ms; /* until then. */
-    uint64_t usable;      /* gossip_usage.usable without that. */
+    /* Until then we expect that taking a floor may need copies of an own branch. */
+    uint64_t diverged_ms;
+    uint64_t borrowed;    /* How much of gossip_options.store_spare we may use now. */
+    uint64_t borrowed_ms; /* When that ends. */
+    uint64_t usable;      /* gossip_usage.usable without the borrowed room. */
 
-    bool is_dropping; /* See raise_drop_kept(). */
+    bool is_dropping; /* A pass is removing kept values of deleted keys: raise_drop_kept(). */
     struct place dropped;
-    uint64_t dropped_at; /* The last delivery when that last began. */
-    bool is_purging;     /* The same for contested values, */
+    uint64_t dropped_at; /* The last delivery when that pass began. */
+    bool is_purging;     /* A pass is removing kept values behind cuts. */
     struct place purged;
-    uint64_t purged_at;      /* and the revision when that last began. */
-    uint64_t abandoned;      /* spent_count_abandoned(), */
-    uint64_t abandoned_at;   /* at this spent_revision(). */
-    uint64_t copies;         /* floor.copies_passed at the last look, */
-    uint64_t copies_ms;      /* when that will have stood still for a while, */
-    uint64_t copies_settled; /* and what it was when it last had. */
+    uint64_t purged_at;      /* The revision, as purge() computes it, when that pass began. */
+    uint64_t abandoned;      /* A cache of spent_count_abandoned(). */
+    uint64_t abandoned_at;   /* The spent_revision() for which that cache holds. */
+    uint64_t copies;         /* floor.copies_passed when we last looked. */
+    uint64_t copies_ms;      /* When that count will have been unchanged for a minute. */
+    uint64_t copies_settled; /* Its value when it last stood still for that long. */
 };
 
 /* Call this before the node's start is saved. INVALID if the store cannot keep store_max. */
 int room_start(struct gossip *gossip);
 
-/* Call this for each new node, and when read_only has changed. */
+/* Tells the core how much room it has. Call this each time the node is made, and when read_only has
+ * changed. */
 void room_brief(struct gossip *gossip);
 
 /* Call these when a save has found no room, and when room was made. */
@@ -94,7 +102,8 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
 /* Whether an export of all events leaves enough of store_max: 1 or 0. */
 int room_has_export(struct gossip *gossip);
 
-/* Whether the node was jammed lately, and keeps events only by number or size. */
+/* Whether a floor may be taken without the export before it. That is so if the disk was jammed
+ * lately, and retention keeps events only by number or size. */
 bool room_may_skip_export(const struct gossip *gossip);
 
 /* Does a slice of work, right after a batch. DAMAGED, IO, NOMEM. */

@@ -21,14 +21,17 @@ enum {
     /* The running time is saved soon after a start, and then less and less often. */
     SAVE_FIRST_MS = 1000,
     SAVE_MS = 60000,
-    /* While no event comes, it is saved so many times in a ttl: hourly for 30 days. */
+    /* An idle node saves its running time this many times per ttl, which is hourly for 30 days. */
     IDLE_SAVES = 720,
-    /* A long ttl passes in steps that double, so that a replaced value's entry goes soon. */
+    /* We look at a value with a long ttl after this time, and then at doubling intervals. So if the
+     * value is replaced, its entry does not stay for the whole ttl. */
     STEP_FIRST_MS = 60000,
-    /* Others wait for the writer, and then each for those with a lesser key. */
+    /* So that not all nodes delete an expired value at once, they take turns of this length: first
+     * its writer, then the others in the order of their keys. */
     TURN_PERIODS = 2,
     PATIENCE_PERIODS = 128,
-    /* Between two deletes of others' values: a tenth of the default budget of events. */
+    /* The least time between two deletes of others' values, so that they use only a tenth of our
+     * default budget of events. */
     SLOT_MS = 6,
 };
 
@@ -37,9 +40,10 @@ _Static_assert(GOSSIP_TTL_MAX_MS >> 40 == 0, "a ttl fits into an entry");
 static const uint8_t state_key[1] = {0};
 
 struct entry {
-    uint64_t look; /* Running times: when to look at it, */
-    uint64_t due;  /* and when it is over. */
-    uint64_t step; /* How long it has waited last; 0: it is this node's turn. */
+    uint64_t look; /* When to look at the value next, in running time. */
+    uint64_t due;  /* When its ttl is over, in running time. */
+    /* The last interval between two looks; 0: it is this node's turn to delete the value. */
+    uint64_t step;
     uint64_t ttl_ms;
     struct gossip_dot dot;
     uint32_t tag;
@@ -156,12 +160,14 @@ static int load(struct gossip *gossip)
     if (found >= 0)
         found = read_next(gossip, &first);
     ttl->is_loaded = found >= 0;
-    /* A node that never runs for long must still get on. */
+    /* After a restart, save the running time soon. Otherwise values would never expire at a node
+     * that always runs only briefly. */
     ttl->idle_max_ms = found > 0 ? 0 : GOSSIP_TTL_MAX_MS;
     return found;
 }
 
-/* It may use the reserve: deletes are what frees a full store. */
+/* Saves the running time and the changed entries. This may use the store's reserve, because expiry
+ * is what frees a full store. */
 static int save(struct gossip *gossip)
 {
     struct gossip_table *table = gossip->options.table;
@@ -203,7 +209,7 @@ static int save(struct gossip *gossip)
 static int start_count(struct gossip *gossip, struct gossip_dot dot, const uint8_t *hash,
                        const struct frame *frame)
 {
-    uint64_t now = running_ms(gossip) + 1; /* A part of this millisecond has passed. */
+    uint64_t now = running_ms(gossip) + 1; /* Round up, so that no value expires early. */
     struct entry entry = {.ttl_ms = frame_ttl_ms(frame), .step = STEP_FIRST_MS, .dot = dot};
     const uint8_t *payload;
     size_t size;
@@ -238,7 +244,8 @@ static int scan_event(void *context, const struct gossip_record *record)
         return 2;
     if (scan->left-- == 0)
         return 1;
-    /* Who reads a damaged event is told. It must not stop the node here. */
+    /* Skip a damaged event, so that this background scan does not stop the node. A program that
+     * reads the event gets the error. */
     if (!event->is_damaged && frame_read(event->body, event->body_size, &frame))
         error = start_count(scan->gossip, (struct gossip_dot){event->author, event->seq},
                             event->hash, &frame);
@@ -298,7 +305,8 @@ static int find_values(struct gossip *gossip)
     uint64_t revision;
     int result;
 
-    /* A version before 0.3.0 may have stored such values without a note. */
+    /* At the first value with a ttl we search the whole store, since a version before 0.3.0 may
+     * have stored others without making entries. */
     ttl->is_used = ttl->is_used || is_first;
     revision =
         ttl->is_used ? values_revision(gossip) : node->floor.marks.taken + node->floor.marks.found;
@@ -339,7 +347,9 @@ static bool may_be_coming(const struct gossip_node *node, struct gossip_dot dot)
     return expired_ms != 0 && node->now_ms - expired_ms < node_periods(node, TURN_PERIODS);
 }
 
-/* The writer has had its turn, whether or not this node has noticed its end. */
+/* Plans when this node deletes another's expired value: one turn later for each alive peer with a
+ * lesser key that could do it. The writer is not counted, since its turn is over, even if it still
+ * seems alive. */
 static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot, const char *key)
 {
     const struct gossip_node *node = gossip->node;
@@ -377,7 +387,8 @@ static int look_at(struct gossip *gossip, struct entry entry)
     } else if (!coverage_may_write(node, entry.key)) {
         return GOSSIP_OK;
     } else if (count > GOSSIP_BESIDE_MAX + 1) {
-        entry.look = now + STEP_FIRST_MS; /* A delete cannot spare so many others. */
+        /* A delete could not name all the other values of the key that must stay, so try later. */
+        entry.look = now + STEP_FIRST_MS;
     } else if (entry.step == 0 || is_own(node, entry.dot)) {
         error = publication_expire(gossip, entry.key, entry.dot, entry.tag, entry.ttl_ms);
         gossip->ttl.asked += error >= 0;
@@ -471,7 +482,8 @@ static int work(struct gossip *gossip)
         return error;
     if (ttl->changes.count < CHANGES_MAX && (more = find_values(gossip)) < 0)
         return more;
-    /* An entry is removed only after its delete is saved. */
+    /* Wait for the results of our deletes before saving. If an entry's removal were saved first, a
+     * crash would leave its value for ever. */
     if (ttl->asked == 0 && ttl->pause_ms <= now && save_due_ms(ttl) <= now) {
         error = save(gossip);
         more = 1;
@@ -489,8 +501,9 @@ static int work(struct gossip *gossip)
     return error < 0 ? error : GOSSIP_OK;
 }
 
-/* Without a ttl, the node would not have read what is damaged. So that must not stop it. No entry
- * can be removed now, since the store refuses all saves. */
+/* If expiry runs into damage, we turn it off and give a notice. The node goes on, as it would have
+ * if no value had a ttl. We cannot just remove the entry, since a damaged store refuses all
+ * saves. */
 int ttl_work(struct gossip *gossip)
 {
     int error = work(gossip);

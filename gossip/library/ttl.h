@@ -9,41 +9,43 @@
 
 #include "gossip/values/kept.h"
 
-enum { TTL_KEY_SIZE = 8 + 4 + 8 }; /* A running time, an author and a seq. */
+enum { TTL_KEY_SIZE = 8 + 4 + 8 }; /* An entry's key is a running time, an author and a seq. */
 
 /* All zero at the start. */
 struct ttl {
     bool is_loaded;
     uint64_t zero_ms; /* The monotonic time at the running time 0; it may have wrapped around. */
 
-    /* Saved, with the running time. */
+    /* The next three fields are saved, with the running time. */
     uint64_t scanned;  /* The events up to this delivery number have their entries. */
-    uint64_t revision; /* So have all values as of this values_revision(). */
+    uint64_t revision; /* All values that existed at this values_revision() have their entries. */
     bool is_used;      /* The node has had a value that expires. */
 
     /* A search for values that came without their event, or that a cut has brought back. */
     struct {
         bool is_open;
-        uint64_t after; /* The events up to here are done, */
-        uint64_t end;   /* and those past this are new. Then the kept ones follow. */
+        uint64_t after; /* The search has done the events up to this delivery. */
+        uint64_t end;   /* Where it stops reading events, and goes on with the kept values. */
         struct place place;
     } search;
 
-    bool has_found; /* In this run. */
+    bool has_found; /* A value with a ttl was found in this run. */
     struct table_changes changes;
-    bool is_unsaved;            /* A search has ended. */
-    uint8_t done[TTL_KEY_SIZE]; /* The saved entries up to this one are in changes, as removed. */
-    uint64_t saved_due;         /* The earliest other saved entry; UINT64_MAX: none. */
-    uint64_t unsaved_due;       /* The earliest one in changes. */
-    uint64_t slot;              /* The time of the last delete of another node's value. */
-    size_t asked;               /* Deletes without a result. */
-    uint64_t save_ms;           /* These are monotonic. */
+    bool is_unsaved; /* A search has ended, and that is not saved yet. */
+    /* The key of the last saved entry that we have handled. changes holds the removals up to it. */
+    uint8_t done[TTL_KEY_SIZE];
+    uint64_t saved_due;   /* When the next saved entry after done is due; UINT64_MAX: none. */
+    uint64_t unsaved_due; /* When the first entry in changes is due. */
+    /* The running time for which we last planned a delete of another node's value. */
+    uint64_t slot;
+    size_t asked;     /* Deletes that we have requested, and whose results have not come. */
+    uint64_t save_ms; /* When to save next. From here on, times are by the monotonic clock. */
     uint64_t save_every_ms;
-    uint64_t saved_scanned; /* While scanned is still this, the node is idle, */
-    uint64_t idle_ms;       /* and saves so much later: a share of the next ttl, */
-    uint64_t idle_max_ms;   /* but no more than this, which doubles after a restart. */
-    bool is_broken;         /* The store is damaged. */
-    uint64_t pause_ms;      /* Write and save nothing before then. */
+    uint64_t saved_scanned; /* scanned at the last save. While both are equal, the node is idle. */
+    uint64_t idle_ms; /* An idle node delays its save by this much, a fraction of the next ttl. */
+    uint64_t idle_max_ms; /* A limit on that delay. It starts small after a restart, and doubles. */
+    bool is_broken;       /* The store is damaged. */
+    uint64_t pause_ms;    /* Write and save nothing before then. */
     uint64_t deadline_ms;
 };
 

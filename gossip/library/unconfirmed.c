@@ -5,7 +5,9 @@
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
-enum { UNCONFIRMED_MAX = 16384 }; /* For each share. Each run looks at all of them. */
+/* The limit for each share (the program, or one socket). It bounds the work, since each run looks
+ * at all that wait. */
+enum { UNCONFIRMED_MAX = 16384 };
 
 static void append(struct unconfirmed *list, struct publication *publication)
 {
@@ -18,7 +20,8 @@ static void append(struct unconfirmed *list, struct publication *publication)
 
 void unconfirmed_add(struct gossip *gossip, struct publication *publication)
 {
-    struct publication *smaller = realloc(publication, sizeof(*publication)); /* No payload. */
+    /* Free the payload, which is saved by now. */
+    struct publication *smaller = realloc(publication, sizeof(*publication));
 
     if (smaller != NULL)
         publication = smaller;

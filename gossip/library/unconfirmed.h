@@ -12,7 +12,7 @@ struct publication;
 struct unconfirmed {
     struct publication *first;
     struct publication *last;
-    uint64_t due_ms; /* If there is a first: when the time of one is over. */
+    uint64_t due_ms; /* The earliest timeout of these publications, if there are any. */
 };
 
 /* Takes over a publication that has its result. */

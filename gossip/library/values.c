@@ -15,7 +15,7 @@
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
-/* The structs of the first version end here. */
+/* The sizes of the structs in their first release, which are the least that a caller may pass. */
 enum {
     QUERY_LEAST = offsetof(struct gossip_query, after) + sizeof(const char *),
     VALUE_LEAST = offsetof(struct gossip_value, count) + sizeof(size_t),
@@ -24,11 +24,11 @@ enum {
 struct gossip_values {
     struct gossip *gossip;
     struct gossip_vclock clock; /* What the node held at the opening. */
-    uint64_t delivery;          /* The last one then. */
+    uint64_t delivery;          /* The last delivery number at the opening. */
     enum gossip_match match;
     bool with_deletes;
-    bool stays; /* At one key, until values_go_on() or values_go_to(). */
-    bool skips; /* Past keys that are known to have no value. */
+    bool stays; /* Show only the present key, until values_go_on() or values_go_to(). */
+    bool skips; /* Skip the keys that are known to have no value. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
 
     char key[GOSSIP_VALUE_KEY_MAX + 1]; /* The key that was read last, or after which to begin. */
@@ -39,10 +39,10 @@ struct gossip_values {
     size_t shown; /* How many of them were shown. */
     struct event_copy copy;
     struct kept_event kept;
-    uint64_t checked; /* The clock covers the floor as of this version. */
+    uint64_t checked; /* The version of the floor at which is_overtaken() last found nothing. */
     size_t listed;    /* Keys so far. */
     bool defers;
-    bool has_walked; /* Through the index. Only deferred keys are left. */
+    bool has_walked; /* We have been through the whole index, and only deferred keys are left. */
     struct deferred deferred;
 };
 
@@ -103,7 +103,8 @@ static int read_key(struct gossip_values *values, const char *key)
                     siblings_find(values->gossip->node, key, &values->clock, &values->siblings));
 }
 
-/* Returns 1 if the key can wait. It then shows no value for now. */
+/* Tries to put off reading a key until the end of an unsorted listing (values/deferred.h). Returns
+ * 1 if it has; the key then shows no value for now. */
 static int defer_key(struct gossip_values *values, const char *key)
 {
     struct gossip_dot dot;
@@ -146,9 +147,11 @@ static int read_next_key(struct gossip_values *values)
     struct gossip_node *node = values->gossip->node;
     bool has_begun = strcmp(values->key, values->prefix) >= 0;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
-    int found = key_index_prepare(node); /* The node may have been made again. */
+    /* The node may have been rebuilt since the last call, with an index that is not open yet. */
+    int found = key_index_prepare(node);
 
-    if (found >= 0) /* As far as it has come, so that a short listing reads little. */
+    /* Read ahead as many keys as we have listed, so that a short listing reads little. */
+    if (found >= 0)
         found = key_index_read_ahead(node, values->key, values->listed++);
     if (found >= 0)
         found = key_index_next_key(node, has_begun ? values->key : values->prefix, has_begun, key);
@@ -345,7 +348,8 @@ int values_go_to(struct gossip_values *values, const char *key, uint64_t deliver
         error = key_index_prepare(values->gossip->node);
     if (error >= 0)
         error = read_key(values, key);
-    /* Nothing can have replaced the event that was delivered last. */
+    /* The key's last delivered write is always among its siblings, so they tell whether a later one
+     * exists. */
     for (size_t i = 0; error >= 0 && i < values->siblings.count; i++) {
         if (last < values->siblings.events[i].delivery)
             last = values->siblings.events[i].delivery;

@@ -10,7 +10,8 @@ struct check {
     struct gossip_node *node;
     verify_floor_report *report;
     void *context;
-    /* Each user of shared links adds a hash of their key, and each count takes it away again. */
+    /* Checks the counts of shared links. Each kept event adds a hash of its links' key, and each
+     * stored count subtracts that hash as often. The result must be 0. */
     uint64_t links_sum;
 };
 
@@ -66,7 +67,8 @@ static bool covers_frame(const struct gossip_node *node, const struct author *au
     return true;
 }
 
-/* Returns the fault, or NULL. An event behind a cut was taken without a proof. */
+/* Checks an author's base against its event at the floor, and returns the fault or NULL. If that
+ * event is behind a cut, it was accepted without a proof, so we demand none. */
 static const char *judge_base(const struct gossip_node *node, const struct author *author,
                               const struct base *base, const struct gossip_vclock *context,
                               const struct excerpt *last)
@@ -87,7 +89,8 @@ static const char *judge_base(const struct gossip_node *node, const struct autho
     return NULL;
 }
 
-/* Only a recovery reads the copy of an anchor. */
+/* Checks that an anchor's second copy equals the first. Otherwise damage there would show only in a
+ * recovery, when it is too late. */
 static int check_copy(const struct check *check, const struct author *author,
                       const struct writer *anchor)
 {
@@ -182,7 +185,8 @@ static int check_kept_event(struct check *check, struct kept_event *event)
     return GOSSIP_OK;
 }
 
-/* The first byte of the first chunk counts the users. */
+/* Subtracts an entry of shared links from links_sum, once for each kept event that its first byte
+ * says uses it. */
 static int count_users(void *context, const struct gossip_entry *entry)
 {
     struct check *check = context;
@@ -212,8 +216,9 @@ static int check_kept(struct check *check)
     if (count != check->node->floor.marks.kept)
         fault(check, count < check->node->floor.marks.kept ? "kept events are missing"
                                                            : "more events are kept than counted");
+    /* Skip the counts of links, which include the events that the patch has yet to remove. */
     if (floor_is_patched(&check->node->floor))
-        return GOSSIP_OK; /* The links still count the events that the patch removes. */
+        return GOSSIP_OK;
     result = kept.table->ops->scan(kept.table, SPACE_LINKS + kept.side, (const uint8_t *)"", 0,
                                    count_users, check);
     if (result >= 0 && check->links_sum != 0)
@@ -234,7 +239,7 @@ static int check_marks(const struct check *check)
     return found;
 }
 
-/* The store checks each entry that it shows. */
+/* Nothing to do: the store verifies the checksum of each entry that a scan visits. */
 static int pass_entry(void *context, const struct gossip_entry *entry)
 {
     (void)context;
@@ -271,7 +276,8 @@ static int refuse_entry(void *context, const struct gossip_entry *entry)
     return GOSSIP_ERR_DAMAGED;
 }
 
-/* A damaged log of SQLite can set back some pages of the file and not others. */
+/* A damaged write-ahead log can revert some pages of the file and not others. The authors may then
+ * show no floor although the table has one. */
 int verify_no_floor(struct gossip_node *node, verify_floor_report *report, void *context)
 {
     static const uint32_t spaces[] = {SPACE_BASES, SPACE_LASTS, SPACE_LASTS_AGAIN, SPACE_KEPT,

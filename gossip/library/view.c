@@ -19,13 +19,13 @@ enum {
     /* A cursor has a delivery number, and a hash of all that the copy depends on. */
     CURSOR_BYTES = 8 + GOSSIP_ID_SIZE,
     CURSOR_SIZE = 2 + 2 * CURSOR_BYTES + 1,
-    /* The struct of the first version ends here. */
+    /* The size of the struct in its first release, which is the least that a caller may pass. */
     CHANGE_LEAST = offsetof(struct gossip_change, cursor) + sizeof(const char *),
 };
 
 enum phase {
-    PHASE_LOST,    /* The copy is of no use. */
-    PHASE_RESUMED, /* The copy is as of the reader, and no CURRENT has said so yet. */
+    PHASE_LOST,    /* The program's copy of the values cannot be updated, and needs a RESET. */
+    PHASE_RESUMED, /* The program's copy matches its cursor, and we have sent no CURRENT yet. */
     PHASE_CURRENT,
     PHASE_LISTING,
     PHASE_CHANGES,
@@ -36,13 +36,14 @@ struct gossip_view {
     enum phase phase;
     bool is_unsorted;
     uint64_t revision;
-    struct gossip_values *values; /* Of this round, which ends at */
-    uint64_t end;                 /* this delivery number. */
+    struct gossip_values *values; /* The values as of the end of this round. */
+    uint64_t end;                 /* The last delivery number of this round. */
     bool has_event;               /* The reader's last event is still to be looked at. */
     bool has_key;                 /* values stands at a key that is still to be shown. */
     bool is_complete;             /* The node had its values when this round began. */
     bool skips_renewals;
-    struct gossip_values *before; /* For that: as of the last round; else NULL. */
+    /* With skips_renewals, the values as of the last round; else NULL. */
+    struct gossip_values *before;
     struct writer data;
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     char cursor[CURSOR_SIZE];
@@ -59,8 +60,8 @@ void gossip_view_close(struct gossip_view *view)
     free(view);
 }
 
-/* The last events of all authors are in the hash: after a restore, a delivery number may stand for
- * other events. */
+/* The cursor has a delivery number and a hash. The hash covers each author's last event, because
+ * after a restore the same number may stand for other events. */
 static void write_cursor(struct gossip_view *view, uint64_t delivery)
 {
     const struct progress *progress = &view->reader->progress;
@@ -197,7 +198,8 @@ static int begin_listing(struct gossip_view *view, struct gossip_change *change)
 {
     int error = open_round(view);
 
-    /* Programs of 0.3.0 serve their first copy. */
+    /* A new node holds its first listing back for a moment. Programs written for 0.3.0 do not know
+     * is_complete, and would serve an empty copy. */
     if (error >= 0 && readiness_is_early(view->reader->gossip->node))
         return 0;
     if (error >= 0)
@@ -253,7 +255,8 @@ static int show_key(struct gossip_view *view, struct gossip_change *change)
 
     if (found < 0)
         return found;
-    /* A copy, since the program may read the other values. */
+    /* Copy the data, since it would become invalid when the program reads the key's other
+     * values. */
     view->data = (struct writer){.data = view->data.data, .capacity = view->data.capacity};
     writer_reserve(&view->data, value.data_size + 1);
     if (value.data_size > 0)
@@ -282,7 +285,8 @@ static int find_listed(struct gossip_view *view, struct gossip_change *change)
     return found < 0 ? found : GO_ON;
 }
 
-/* Whether the key has other values than in the last round: 1 or 0. If those are gone, it may. */
+/* Returns 1 if the key's values differ from those of the last round, or if the old ones can no
+ * longer be read; else 0. */
 static int has_changed(struct gossip_view *view)
 {
     struct gossip_value was = {.size = sizeof(was)};
@@ -301,7 +305,8 @@ static int has_changed(struct gossip_view *view)
                                                                      : differs;
 }
 
-/* A key is shown at the last of its events in the round. */
+/* Takes one step through the round's events to find a changed key. A key that was written several
+ * times is shown only once, at its last event. */
 static int find_changed(struct gossip_view *view, struct gossip_change *change)
 {
     struct gossip_reader *reader = view->reader;
@@ -319,7 +324,8 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
     found = reader->after < view->end ? reader_step(reader, &event) : 0;
     if (found == 0)
         return end_round(view, change);
-    /* Events of the round that no longer count were pruned, and the reader has gone too far. */
+    /* The last events of the round were cut and pruned, so the reader has stepped past its end.
+     * Start over with a RESET. */
     if (found > 0 && reader->after > view->end)
         return GOSSIP_ERR_PRUNED;
     view->has_event = found == 1 && reader->notes.key[0] != '\0' &&
@@ -351,7 +357,8 @@ int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
     for (unsigned i = 0; result == GO_ON && i < LOOK_AT_ONCE; i++) {
         result = step(view, &change);
         if (result == GOSSIP_ERR_PRUNED) {
-            /* A limit that prunes all the time would never let an unsorted listing end. */
+            /* Pruning has broken the listing. A store at its limit would break an unsorted one
+             * every time, so the next one is sorted. */
             view->is_unsorted &= view->phase != PHASE_LISTING;
             view->phase = PHASE_LOST;
             result = GO_ON;

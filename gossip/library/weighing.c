@@ -16,7 +16,8 @@ enum {
     PAUSE_MS_A_READ = 2, /* So that weighing takes about a hundredth of the time. */
 };
 
-/* All values of a key count as large as the one that was read last. */
+/* Adds the size of a key's values. To save reads, each is assumed to be as large as the one that
+ * was read last. */
 static int add_key(struct gossip_node *node, const char *key, struct weight *weight)
 {
     struct siblings siblings = {.last.is_wanted = true};
@@ -31,7 +32,8 @@ static int add_key(struct gossip_node *node, const char *key, struct weight *wei
     }
     weight->reads++;
     siblings_clear(&siblings);
-    return error == GOSSIP_ERR_DAMAGED ? GOSSIP_OK : error; /* Its reader is told. */
+    /* An estimate can skip damage. A program that reads the key gets the error. */
+    return error == GOSSIP_ERR_DAMAGED ? GOSSIP_OK : error;
 }
 
 /* Each stage takes one step. It returns 1, or 0 at its end. */
@@ -65,7 +67,8 @@ static bool is_of_fork(const struct gossip_node *node, const struct kept_event *
     return place_key(&kept->place)[0] == '\0';
 }
 
-/* Copies have the empty key. Contested values can have any. */
+/* Weighs the next kept event that a fork has left. Copies stand under the empty key. Values behind
+ * a cut can have any key, so with a fork we go through all. */
 static int weigh_kept(struct gossip_node *node, struct weighing *weighing)
 {
     struct kept_event kept = {.place = weighing->place};

@@ -37,8 +37,8 @@ bool absence_is_over_limit(const struct gossip_node *node, const struct peer *pe
            absence_ms(node, peer) >= absence_limit_ms(node, &peer->certificate);
 }
 
-/* The wall clock tells of a machine that slept. Half the limit leaves room for clocks that differ.
- */
+/* Our running time stands still while the machine sleeps, so we check the wall clock too. Half the
+ * limit is enough, because the peer may count the time differently. */
 bool absence_was_long(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t limit_ms = least(absence_limit_ms(node, &peer->certificate),
@@ -56,8 +56,9 @@ void absence_end(struct gossip_node *node, struct peer *peer, uint64_t ago_ms)
     peer->absence.before_ms = ago_ms;
     peer->absence.since_ms = node->now_ms;
     peer->absence.since_wall_ms = node->wall_ms;
+    /* Save the shorter absence now, or after a restart we would give the member up too early. */
     if (peer->absence.saved_ms > ago_ms)
-        node->absences_ms = 0; /* Or the next start would give it up too early. */
+        node->absences_ms = 0;
 }
 
 void absence_note_in_step(struct peer *peer)
@@ -83,7 +84,8 @@ static uint64_t time_to_save(const struct gossip_node *node, const struct peer *
     if (peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL || peer->has_left ||
         presence_is_reported(node, peer) || ms < absence_hour_ms(node))
         return 0;
-    /* Past the limit the time still counts, for `remove --silent-for`, but at last only daily. */
+    /* Past the limit, only `remove --silent-for` needs the time. So we round it down, and the saved
+     * value changes only when it doubles or a day has passed. */
     for (uint64_t limit_ms = absence_last_ms(node, &peer->certificate); ms >= limit_ms;
          limit_ms *= 2) {
         if (ms < 2 * limit_ms)
@@ -163,7 +165,8 @@ void absence_keep(struct gossip_node *node, const struct gossip_node *stale)
         known = stale->peers.items[number];
         absence->was_long = known->absence.was_long;
         absence->before_ms = 0;
-        /* The new node has yet to greet the members that the old one heard. */
+        /* The rebuilt node has no alive peers yet. So we carry over only the absences of members
+         * that the old node did not hear either. */
         if (known->state != GOSSIP_PEER_ALIVE && !presence_is_reported(stale, known)) {
             absence->before_ms = known->absence.before_ms;
             absence->since_ms = known->absence.since_ms;

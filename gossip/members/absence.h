@@ -9,14 +9,17 @@
 
 uint64_t absence_ms(const struct gossip_node *node, const struct peer *peer);
 
-/* Whether one of us may have pruned without the other, and we were not in step since. */
+/* Whether we and peer were apart for so long that one of us may have pruned events that the other
+ * lacks, and we have not been in step since. */
 bool absence_was_long(const struct gossip_node *node, const struct peer *peer);
 
-/* After so long a silence nothing is kept for a member; and whether peer is silent for so long. */
+/* The first returns after how long a silence we stop keeping events for a member. The second
+ * returns whether peer has been silent for that long. */
 uint64_t absence_limit_ms(const struct gossip_node *node, const struct certificate *member);
 bool absence_is_over_limit(const struct gossip_node *node, const struct peer *peer);
 
-/* The limit; for a member that expires and may return, the later time of its removal. */
+/* Like absence_limit_ms(). But a member that may return after it has expired is removed later, and
+ * this returns that later time. */
 uint64_t absence_last_ms(const struct gossip_node *node, const struct certificate *member);
 
 /* Call this when peer was heard so long ago, by this node or another. */

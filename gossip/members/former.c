@@ -34,7 +34,8 @@ bool *former_find(const struct gossip_node *node)
             is_former[i] = i != node->self && identity_had_key(node->identity, author->key);
             continue;
         }
-        /* An epoch names all that the one before had named, and that one too. */
+        /* Of two epochs of one key, the later has mentioned more authors: all that the earlier one
+         * had, and that epoch itself. */
         is_former[i] = former_is_member(node, node->peers.items[peer]) ||
                        (latest[peer] != NULL && latest[peer]->mentions > author->mentions);
         if (is_former[i])

@@ -1,6 +1,7 @@
 /*
- * A former author has left, is out or expired, or has a later epoch. It can still turn out to have
- * more events, so the word only makes texts shorter: no value, relation or delivery depends on it.
+ * An author is "former" if its member has left, is out or has expired, or has opened a later epoch.
+ * More of its events may still turn up. So we use this only to shorten texts such as cursors, and
+ * no value, relation or delivery depends on it.
  */
 #ifndef GOSSIP_FORMER_H
 #define GOSSIP_FORMER_H

@@ -38,7 +38,8 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
     if (author == NULL || entry->have > author_have(author) ||
         entry->have <= gossip_vclock_get(&peer->holdings.clock, number))
         return GOSSIP_OK;
-    /* Below the floor there is nothing to compare with, and nothing to lose. */
+    /* Check the claim against our hash. Below our floor we have no hash, but a false claim there
+     * does no harm, since those events are pruned already. */
     if (entry->have >= author->stored.floor) {
         found = branch_hash(node, number, entry->have, hash);
         if (found <= 0)
@@ -127,7 +128,8 @@ bool holdings_differ_in_own(const struct gossip_node *node, const struct peer *p
 void holdings_note_difference(const struct gossip_node *node, struct peer *peer,
                               struct gossip_dot dot)
 {
-    /* A difference in our own events comes first, because we can end it. */
+    /* We remember one difference per peer. One in our own events replaces any other, because only
+     * that fork can be mended by us. */
     if (holdings_differ(node, peer) &&
         (holdings_differ_in_own(node, peer) || !is_own(node, dot.author)))
         return;
@@ -162,7 +164,7 @@ bool holdings_keeps_events(const struct gossip_node *node, const struct peer *pe
         return (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0;
     for (size_t i = 0; i < node->authors.count; i++) {
         if (memcmp(node->authors.items[i]->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0)
-            return true; /* Observers write nothing. */
+            return true; /* The peer has written events, so it is no observer. */
     }
     return false;
 }

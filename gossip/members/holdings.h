@@ -22,10 +22,10 @@ int holdings_believe_all(struct peer *peer, const struct gossip_vclock *clock);
 /* peer has listed all its authors. */
 void holdings_note_list(struct peer *peer);
 
-/* peer's version knows no receipts. With is_first, it is 0.1.0. */
+/* Notes that peer's version seems too old for receipts. With is_first, we know that it is 0.1.0. */
 void holdings_note_old(struct peer *peer, bool is_first);
 
-/* peer's version would misread our floor, and gets none. */
+/* Notes that peer's version would misread our floor, so that we do not give it. */
 void holdings_note_misreading(struct peer *peer);
 
 /* Notes the head of a receipt. flags has the version too. */
@@ -43,22 +43,22 @@ void holdings_note_difference(const struct gossip_node *node, struct peer *peer,
 bool holdings_differ(const struct gossip_node *node, const struct peer *peer);
 bool holdings_differ_in_own(const struct gossip_node *node, const struct peer *peer);
 
-/* How many of the events delivered here it has not confirmed. */
+/* How many of the events delivered here peer has not confirmed. */
 uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer);
 
 /* Whether a member has neither left nor been evicted. */
 bool holdings_takes_part(const struct peer *peer);
 
-/* Whether we know that it stores events. An observer does not. */
+/* Whether we know that peer stores events. An observer does not. */
 bool holdings_keeps_events(const struct gossip_node *node, const struct peer *peer);
 
-/* Whether we keep events for it: it takes part, and is not absent. */
+/* Whether we keep events for peer: it takes part, and is not absent. */
 bool holdings_is_present(const struct gossip_node *node, const struct peer *peer);
 
-/* Whether a limit has pruned events that it has not confirmed. */
+/* Whether the size limit of our store has made us prune events that peer has not confirmed. */
 bool holdings_is_overtaken(const struct gossip_node *node, const struct peer *peer);
 
-/* Why it keeps this node from pruning. */
+/* Why peer keeps this node from pruning, if it does. */
 enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer *peer);
 
 void holdings_check(const struct gossip_node *node, const struct sample *sample);

@@ -10,9 +10,11 @@
 enum {
     BEHIND_PERIODS = 10,
     STUCK_PERIODS = 30,
-    /* While other authors advance, this one may only be waiting for its turn. */
+    /* While events of other authors arrive, the one that we follow may only be waiting for its
+     * turn. Then it counts as stuck only after this longer time. */
     STUCK_AT_LAST_PERIODS = 600,
-    /* The most that the time between two exchanges counts, because a node may have slept. */
+    /* The time between two exchanges adds at most this much to the wait. Otherwise a node that had
+     * slept would call its peer stuck at once. */
     GAP_PERIODS = STUCK_PERIODS / 2,
 };
 
@@ -26,7 +28,8 @@ static bool is_ours_open(const struct gossip_node *node, const struct lack *lack
     return lack->seq != 0 && authors_lack(&node->authors, lack->author, lack->seq);
 }
 
-/* A walk does not show the authors that are equal, so old word counts no more. */
+/* Whether peer still seems to lack the events that we follow. A walk of the trie does not mention
+ * authors that have become equal, so a lack that no exchange has shown for long counts as ended. */
 static bool is_theirs_open(const struct gossip_node *node, const struct peer *peer)
 {
     const struct lack *lack = &peer->holdings.theirs;
@@ -44,7 +47,8 @@ static uint64_t lot_of(const struct gossip_node *node, const uint8_t *id)
     return (get_fixed(id, 8) ^ node->now_ms) * UINT64_C(0x9e3779b97f4a7c15);
 }
 
-/* others_ms is when other authors last advanced. */
+/* Adds the time since the last exchange to the wait without progress. others_ms is when other
+ * authors last advanced, which counts as progress for a while. */
 static void note_waiting(const struct gossip_node *node, const struct peer *peer, struct lack *lack,
                          uint64_t others_ms)
 {
@@ -58,7 +62,8 @@ static void note_waiting(const struct gossip_node *node, const struct peer *peer
     lack->seen_ms = node->now_ms;
 }
 
-/* now has the author, what is wanted of it, and what is there. */
+/* Updates the lack that we follow with what an exchange shows of one author (now). If that lack has
+ * ended, this author may become the next one. */
 static void follow(const struct gossip_node *node, const struct peer *peer, struct lack *lack,
                    bool is_open, const struct lack *now)
 {
@@ -98,7 +103,7 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
     memcpy(now.author, id, GOSSIP_ID_SIZE);
     if (now.seq > have || memcmp(holdings->ours.author, id, GOSSIP_ID_SIZE) == 0)
         follow(node, peer, &holdings->ours, is_ours_open(node, &holdings->ours), &now);
-    /* A node without room asks for nothing. */
+    /* With a full disk we pull nothing, so the lack of progress is not the peer's fault. */
     if (node->space.is_read_only) {
         holdings->ours.moved_ms = node->now_ms;
         holdings->ours.waited_ms = 0;
@@ -114,7 +119,8 @@ void lacks_end(struct peer *peer)
     peer->holdings.ours.seq = peer->holdings.theirs.seq = 0;
 }
 
-/* One large event over a thin link takes minutes. */
+/* One large event can take minutes on a slow link. So each new part counts as progress, or the
+ * transfer would seem stuck. */
 bool lacks_note_part(const struct gossip_node *node, struct peer *peer,
                      const struct wire_run_part *run)
 {
@@ -163,7 +169,8 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
     if (!is_theirs_open(node, peer))
         return gossip_vclock_covers(&holdings->clock, &node->have) ? GOSSIP_PROGRESS_CAUGHT_UP
                                                                    : GOSSIP_PROGRESS_FOLLOWING;
-    /* Nothing shows here how far it is with a floor. */
+    /* A peer that is below our floor must take a floor, and exchanges do not show its progress with
+     * that. So it gets the longest time before it counts as stuck. */
     return judge(node, peer, &holdings->theirs,
                  holdings->theirs.has <
                          authors_get(&node->authors, holdings->theirs.author)->stored.floor

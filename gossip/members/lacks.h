@@ -1,7 +1,8 @@
 /*
- * Who lags behind whom, as exchanges show it. For each peer and direction the node follows one
- * author, until the one that lacked its events has what the other had then. It draws the next by
- * lot, so an author that never arrives is soon found among busy ones.
+ * Who lags behind whom, as exchanges show it. Tracking every author for every peer would cost too
+ * much. So for each peer and direction we follow one author with missing events, until those have
+ * arrived. Then we draw the next at random, so an author whose events never arrive is soon found
+ * even among busy ones.
  */
 #ifndef GOSSIP_LACKS_H
 #define GOSSIP_LACKS_H
@@ -20,7 +21,8 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
 bool lacks_note_part(const struct gossip_node *node, struct peer *peer,
                      const struct wire_run_part *run);
 
-/* How this node stands to peer, and peer to this node: from CAUGHT_UP to STUCK. */
+/* The first judges how well we get the events that peer has, and the second how well peer gets
+ * ours: from CAUGHT_UP to STUCK. */
 enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const struct peer *peer);
 enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const struct peer *peer);
 

@@ -28,8 +28,9 @@ static bool is_self_signed(const struct certificate *certificate)
            memcmp(certificate->issuer, certificate->key, GOSSIP_KEY_SIZE) == 0;
 }
 
-/* A key may have several certificates. In whatever order they came, one without an expiry counts
- * before the others, and then the one with the least id. No key lifts its own expiry. */
+/* Whether a is preferred to b, of two certificates for one key. All nodes must choose the same: one
+ * without an expiry, and then the least id. A self-signed one comes last, so that a member cannot
+ * lift its own expiry. */
 static bool counts_before(const struct certificate *a, const struct certificate *b)
 {
     bool a_lasts = rights_expiry_ms(a->rights) == 0;
@@ -110,8 +111,10 @@ static int admit(struct gossip_node *node, const struct certificate *certificate
     if (error < 0)
         return error;
     node_wake(node);
+    /* After a renewal every member gets a new certificate. That is no new member, so there is no
+     * notice. */
     if (is_known && certificate->generation > 0)
-        return GOSSIP_OK; /* A renewal certifies all members again. */
+        return GOSSIP_OK;
     node_hearing_changed(node);
     error = node_notice(node, GOSSIP_NOTICE_MEMBER, peers_find_key(&node->peers, certificate->key),
                         (struct gossip_dot){0}, peer_key_digits(certificate));
@@ -145,7 +148,8 @@ bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t
     return false;
 }
 
-/* The reserve takes the certificate that lets a refused node in. */
+/* Whether we can save a certificate for key. On a full disk we use the reserve, but only to admit a
+ * node that we had refused. */
 static bool has_room_for(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     const struct strangers *refused = &node->lasting.start.refused;

@@ -27,23 +27,23 @@
  *                         In an idle cluster, the first of them may begin 20 s after a death.
  *   SILENT -> ALIVE       We hear from it again.
  *
- * An evicted or removed member is out (peer->end, standing.h), whatever we hear of it.
+ * An evicted or removed member is out (peer->end, standing.h), and stays UNREACHED.
  *
  * One miss before a member becomes SILENT, we warn our peers, which then check for themselves. When
  * it becomes SILENT, we ask three peers to probe it. A few round trips later comes the verdict:
  *
  *   - If nobody has vouched, the user gets the notice that the member is silent.
  *   - Otherwise the member is "indirect", and the verdict is repeated when the evidence runs out.
- *     A vouch counts for 4 * GOSSIP_HELLO_MAX_MS, and an early one for EARLY_VOUCH_PERIODS. A
- * report counts for three and a half rounds of reports.
+ *     A vouch counts for 4 * GOSSIP_HELLO_MAX_MS, and an early one for EARLY_VOUCH_PERIODS.
+ *     A report counts for three and a half rounds of reports.
  *
  * THE RULES
  *
  * presence_check() asserts them.
  *
  *   1. We have heard an ALIVE member ourselves. The word of others never makes a member ALIVE.
- *   2. We probe only ALIVE members for other peers, and ask for probes only of members that are
- * not.
+ *   2. We probe only ALIVE members for other peers, and ask peers to confirm a loss only for
+ *      members that are not.
  *   3. No evidence is dated in the future, so all evidence runs out.
  */
 #ifndef GOSSIP_PRESENCE_H

@@ -123,8 +123,8 @@ static bool is_in_set(const struct gossip_node *node, const struct keyring_entry
            records_find(&node->records, entry->renewal.id) != NULL;
 }
 
-/* The set of records has a renewal only with all those before it, so that an archive can be
- * checked by itself. */
+/* A renewal joins our signed records only after all earlier renewals. So an exported archive always
+ * has the whole chain of keys that verifies it. */
 static bool may_enter_set(const struct gossip_node *node, const struct keyring_entry *entry)
 {
     const struct keyring_entry *parent = keyring_parent(&node->keyring, entry);
@@ -212,8 +212,10 @@ bool renewals_miss(struct gossip_node *node, uint32_t generation)
         return false;
     node->keyring.missed_generation = generation;
     for (size_t i = 0; i < node->keyring.count; i++) {
+        /* We have a key of that generation. So the record is forged, unless two renewals were made
+         * at once. */
         if (node->keyring.items[i]->renewal.generation == generation)
-            return false; /* Unless renewals have raced, the record is forged. */
+            return false;
     }
     return true;
 }
@@ -230,7 +232,8 @@ uint32_t renewals_wanted(const struct gossip_node *node)
         if (!is_in_set(node, entry))
             return complete + (complete < entry->renewal.generation - 1);
         complete = entry->renewal.generation;
-        /* A peer that tells a secret again has the records that go with it. */
+        /* We also ask for a secret that we withhold. Once we have the records of the peer that
+         * tells it, we can release it. */
         if (complete == current && (!entry->has_secret || entry->is_withheld))
             return current;
     }

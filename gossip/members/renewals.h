@@ -31,11 +31,12 @@ enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal
 /* Whether cluster has a current key, or the one that follows it. FOREIGN, RENEWED. */
 int renewals_check(const struct gossip_node *node, const struct gossip_cluster *cluster);
 
-/* Call this for a record that cannot be verified. Returns whether a missing key of this generation
- * explains it. The node then asks for that key. */
+/* Call this for a record that cannot be verified. Returns whether that is because we lack the
+ * cluster key of this generation. The node then asks its peers for that key. */
 bool renewals_miss(struct gossip_node *node, uint32_t generation);
 
-/* The first generation of which this node should ask a peer; 0: none. */
+/* The first generation of the cluster key whose renewal or secret we should ask a peer for; 0:
+ * none. */
 uint32_t renewals_wanted(const struct gossip_node *node);
 
 /* The node has all renewals up to this generation. */

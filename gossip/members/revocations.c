@@ -12,15 +12,17 @@
 #include "gossip/members/standing.h"
 #include "gossip/state/pace.h"
 
-/* Meta records: the ids of the fresh revocations, or 0 for none and 1 for too many; how many all
- * members had; and for each alarm, with the record's id in hex, 1 until it is dismissed. */
+/* Names of meta records. The first holds the ids of the fresh revocations, or the number 0 for none
+ * and 1 for too many. The second holds how many revocations all members had. The third is followed
+ * by a record's id in hex, and holds 1 until that alarm is dismissed. */
 static const char fresh_name[] = "revocations fresh";
 static const char complete_name[] = "revocations complete";
 static const char alarm_prefix[] = "revocations alarm ";
 
 enum {
     ALARM_NAME_SIZE = sizeof(alarm_prefix) + 2 * (size_t)GOSSIP_ID_SIZE,
-    /* The event by which a member leaves is pushed, and may overtake its last records. */
+    /* A member's leave event may arrive before the last records that it signed. For this long they
+     * raise no alarm. */
     LEAVING_PERIODS = 10,
     FRESH_IDS_MAX = 16,
 };
@@ -109,7 +111,8 @@ static bool is_revoked_node(const struct gossip_node *node, const uint8_t *key)
     return false;
 }
 
-/* Whether the cluster's key that has signed a record is replaced, or comes of a late renewal. */
+/* Whether the cluster key that signed a record has been replaced, or was itself brought in by a
+ * renewal that raised an alarm. */
 static bool is_revoked_cluster(const struct gossip_node *node, const struct signed_record *record,
                                uint32_t generation, const char *domain)
 {
@@ -136,7 +139,8 @@ static bool is_late_eviction(const struct gossip_node *node, const struct signed
                : is_revoked_cluster(node, record, eviction->generation, GOSSIP_DOMAIN_EVICTION);
 }
 
-/* An eviction names the certificates that its signer knew of. They are not late. */
+/* Whether a certificate comes from a revoked signer. An eviction lists the certificates that the
+ * evicted member was known to have issued, and those raise no alarm. */
 static bool is_late_certificate(const struct gossip_node *node, const struct signed_record *record,
                                 const struct certificate *certificate)
 {
@@ -146,7 +150,8 @@ static bool is_late_certificate(const struct gossip_node *node, const struct sig
            (!cuts_key_is_evicted(node, certificate->issuer) || standing_is_void(node, certificate));
 }
 
-/* Of two renewals of one key, the second counts as late in any case while both are current. */
+/* Whether a renewal raises an alarm. A rival of our current key always does, even while that key is
+ * fresh, because a thief may have made one of the two. */
 static bool is_late_renewal(const struct gossip_node *node, const struct signed_record *record,
                             const struct renewal *renewal)
 {
@@ -161,7 +166,8 @@ static bool is_late_renewal(const struct gossip_node *node, const struct signed_
     return is_revoked_cluster(node, record, renewal->generation - 1, GOSSIP_DOMAIN_RENEWAL);
 }
 
-/* A dismissal is a removal that names records instead of keys, by a key that may evict. */
+/* Returns whether record is a valid dismissal of alarms, and reads it. A dismissal has the form of
+ * a removal that names records instead of keys. Its signer must have the right to evict. */
 static bool read_dismissal(const struct gossip_node *node, const struct signed_record *record,
                            struct eviction *ret_eviction)
 {
@@ -289,7 +295,7 @@ int revocations_note_own(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SI
 
     revocations_ask(node, SIZE_MAX);
     if (own == NULL)
-        return GOSSIP_OK; /* A renewal waits for those before it. */
+        return GOSSIP_OK; /* A renewal joins the records only once all earlier ones are here. */
     own->is_fresh = false;
     return save_fresh(node);
 }

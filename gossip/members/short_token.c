@@ -20,7 +20,8 @@ static void hash_text(const struct gossip_node *node, const char *text,
     memcpy(ret_hash, hash, TOKEN_HASH_SIZE);
 }
 
-/* Floors keep the hash and the context of an author's last event. */
+/* Whether entry names the author's last event. Only such an entry can be left to the base, because
+ * pruning keeps the hash and context of just that event. */
 static bool is_last(const struct author *author, const struct token_entry *entry)
 {
     return entry != NULL && entry->seq == author->stored.have &&
@@ -28,7 +29,8 @@ static bool is_last(const struct author *author, const struct token_entry *entry
            memcmp(entry->head, author->stored.head_hash, TOKEN_HEAD_SIZE) == 0;
 }
 
-/* The former author that has named most others, of those that token covers to their end. */
+/* Chooses the base: among the former authors whose last event the cursor covers, the one that has
+ * seen the most other authors. */
 static const struct author *choose_base(const struct gossip_node *node, const struct token *token,
                                         const bool *is_former)
 {
@@ -45,8 +47,9 @@ static const struct author *choose_base(const struct gossip_node *node, const st
     return base;
 }
 
-/* Lists what context does not tell. That includes all authors that still write: a reader's node may
- * have pruned their heads. Returns false if two authors have the same first bytes. */
+/* Lists the entries of the cursor that do not follow from the base's context. That includes all
+ * authors that still write, since the reader's node may have pruned the hashes of their events.
+ * Returns false if two authors' ids begin alike. */
 static bool list_differences(const struct authors *authors, const struct token *token,
                              const struct gossip_vclock *context, const bool *is_former,
                              struct token *listed)
@@ -119,7 +122,8 @@ void short_token_write(struct gossip_node *node, struct token_entry *entries, si
     char *text = NULL;
 
     token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count, ret_text);
-    /* A reader's cursor cannot fail, and the long form says the same. */
+    /* The caller cannot handle an error. If shortening fails, the long form stays, which means the
+     * same. */
     if (count > long_max && node_keeps_events(node) && !has_old_member(node) &&
         short_token_make(node, &(struct token){.entries = entries, .count = count}, ret_text,
                          &text) >= 0 &&

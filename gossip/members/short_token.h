@@ -1,7 +1,8 @@
 /*
- * Short cursors. One event, the base, stands for the former authors in its context. On another
- * branch of a fork the same names mean other events, so a hash of the long form decides whether the
- * base may be used.
+ * Short cursors. A cursor names every author, so it grows with each member that has ever existed.
+ * The short form names one event, the "base", in place of all former authors that this event had
+ * seen. After a fork the same dots can mean other events, so a hash of the long form verifies the
+ * expansion.
  */
 #ifndef GOSSIP_SHORT_TOKEN_H
 #define GOSSIP_SHORT_TOKEN_H
@@ -25,8 +26,8 @@ int short_token_make(struct gossip_node *node, const struct token *token, const 
  * it, or has others), DAMAGED, IO, NOMEM. */
 int short_token_expand(struct gossip_node *node, const struct token *token, struct token *ret_long);
 
-/* Whether the base is here, and so all that it stands for: 1 or 0. NOT_FOUND (it is cut), DAMAGED,
- * IO, NOMEM. */
+/* Returns 1 if we have the cursor's base event, and so all events that it stands for; else 0.
+ * NOT_FOUND (the base is cut), DAMAGED, IO, NOMEM. */
 int short_token_has_base(struct gossip_node *node, const struct token *token);
 
 #endif

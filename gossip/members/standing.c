@@ -19,7 +19,8 @@ static bool voids(const struct eviction *eviction, const uint8_t *issuer, const 
            !eviction_names(eviction, id);
 }
 
-/* Whether a record puts key out. The small right removes only members that expire. */
+/* Whether an eviction or removal puts key out. A signer without the full right to evict can remove
+ * only members whose certificates expire. */
 static bool excludes(const struct gossip_node *node, const struct eviction *eviction,
                      const uint8_t *key)
 {
@@ -70,7 +71,8 @@ bool standing_is_void(const struct gossip_node *node, const struct certificate *
     return node->standing.has_evictions && void_by(node, certificate, false) != NULL;
 }
 
-/* Finds an eviction because of which no certificate admits key; NULL if one does. */
+/* If all certificates of key are void because their issuers were evicted, returns one of those
+ * evictions; else NULL. */
 static const struct signed_record *all_void_by(const struct gossip_node *node, const uint8_t *key,
                                                bool is_settled)
 {
@@ -101,7 +103,8 @@ static const struct signed_record *find_end(const struct gossip_node *node, cons
     if (!node->standing.has_evictions)
         return NULL;
     end = find_eviction(node, key, NULL, is_settled);
-    /* Most members have only one certificate, signed by the cluster's key. */
+    /* A member that the cluster's key has admitted cannot be out through its issuer. That is the
+     * usual case, and needs no search. */
     if (end != NULL || known == NULL || !known->has_issuer)
         return end;
     return all_void_by(node, key, is_settled);
@@ -182,7 +185,8 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
     int error = GOSSIP_OK;
 
     node->standing.has_evictions = true;
-    /* A removal makes no certificate void. */
+    /* A removal does not affect the members that the removed one has admitted, so we review only
+     * the keys that it names. */
     for (size_t i = 0; is_removal && i < eviction->last_count && error >= 0; i++) {
         uint32_t number = peers_find_key(&node->peers, eviction->last[i].hash);
 

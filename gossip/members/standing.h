@@ -31,8 +31,8 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction);
 /* Reviews all peers and this node itself, as at a start. NOMEM. */
 int standing_start(struct gossip_node *node);
 
-/* Notes a certificate of peer, or with NULL of this node. With the whole right, all removals by the
- * key count. NOMEM. */
+/* Notes the rights in a certificate of peer, or of this node if peer is NULL. If it gives the full
+ * right to evict, removals that this key has signed earlier may now take effect. NOMEM. */
 int standing_note_right(struct gossip_node *node, struct peer *peer,
                         const struct certificate *certificate);
 

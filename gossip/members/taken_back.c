@@ -5,7 +5,8 @@
 #include "gossip/state/outbox.h"
 #include "gossip/values/kept.h"
 
-/* A cut is one step, so it reads only the newest events. */
+/* A cut is handled in one step, which must stay short. So we read at most this many of the newest
+ * events. */
 enum { READ_MAX = 4096 };
 
 struct telling {

@@ -6,7 +6,8 @@
 
 #include "gossip/state/state.h"
 
-/* The author has a new cut. Its events up to counted had counted before. DAMAGED, IO, NOMEM. */
+/* Call this when an author gets a new cut. Gives notices of its puts and deletes from the cut up to
+ * counted, the last event that counted before. DAMAGED, IO, NOMEM. */
 int taken_back_tell(struct gossip_node *node, const struct author *author, uint64_t counted);
 
 #endif

@@ -46,7 +46,7 @@ struct keyed_original {
     uint8_t hash[BESIDE_HASH_SIZE];
     bool is_put;
     bool is_pruned;
-    bool is_replaced; /* By a later event of the branch that has its copy. */
+    bool is_replaced; /* A later event of the branch has replaced it, and has a copy already. */
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct beside beside;
     size_t context_count;
@@ -87,7 +87,7 @@ int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
         uint64_t seq = gossip_vclock_get(context, mentions_get(&node->authors, author, i));
 
         if (seq == 0)
-            break; /* The later mentions come from events behind the cut. */
+            break; /* This author and all further ones were first mentioned behind the cut. */
         error = add_mention(
             lineage, node->authors.items[mentions_get(&node->authors, author, i)]->stored.id, seq);
     }
@@ -327,14 +327,16 @@ static bool has_replaced(const struct gossip_node *node, const void *context,
     return knows_another;
 }
 
-/* The copy's context names our branch by its numbers. Once the floor is taken, these mean the other
- * branch. Its values must be named, so they take the places of events that are replaced already.
- * Returns an enum beside_fit. */
+/* We write a copy just before taking a floor that has another branch of our chain. The copy's
+ * context names our branch by seq, and afterwards those numbers mean the other branch, whose values
+ * the copy would then replace. So we add these values to beside, if need be in place of events that
+ * are replaced anyway. Returns an enum beside_fit. */
 static int spare_other_branch(struct gossip_node *node, const char *key, struct beside *beside)
 {
     struct kept_event value = {0};
     struct siblings siblings = {0};
-    size_t spare = beside->count; /* The siblings come first. */
+    /* Entries are overwritten from the end, since present values stand first. */
+    size_t spare = beside->count;
     bool fits = true;
     int found = siblings_find(node, key, &node->have, &siblings);
 

@@ -1,6 +1,7 @@
 /*
- * What an own put or delete behind a fork had replaced. Its copy has the clock of now, and must
- * replace no more and no less: the same events, and the copies of those in its own branch.
+ * Works out what an own put or delete behind a fork's cut had replaced. Its copy is written now and
+ * has seen much more, but must replace the same: those events, and the copies of the earlier events
+ * of its branch.
  *
  * A branch may come from a peer and never be stored. So its contexts are computed here, from the
  * cut on.
@@ -16,7 +17,7 @@ struct lineage;
 
 enum branch_origin {
     BRANCH_STORED,
-    BRANCH_FORGOTTEN, /* It comes from a peer. */
+    BRANCH_FORGOTTEN, /* Our store has lost this branch, and a peer sends it. */
     BRANCH_PRUNED,    /* A peer has pruned its beginning. We may know the same branch already. */
 };
 
@@ -57,22 +58,25 @@ size_t keyed_original_size(const struct lineage *lineage);
 
 const char *keyed_original_key(const struct keyed_original *original);
 
-/* original is the last event of lineage. Returns whether only lineage knows its context. */
+/* Call this if the last event of lineage is an original that waits already. Returns whether lineage
+ * knows what that event had seen, and original does not. */
 bool keyed_original_knows_less(const struct keyed_original *original,
                                const struct lineage *lineage);
 
-/* Call this if the event that lineage_advance() got last has its copy already. If that event has
- * replaced original, the copy of original gets no key: it would come too late to be replaced. */
+/* Call this if the last event of lineage has a copy already. If that event had replaced original, a
+ * copy of original would now be the newer write and bring the old value back. So that copy is
+ * marked to be written without its key. */
 void keyed_original_note_later(struct keyed_original *original, const struct lineage *lineage,
                                const struct frame *frame);
 
-/* Whether events that it had seen are missing here. A copy that is written now leaves them as
- * siblings. */
+/* Whether events that the original had seen are missing here. A copy that is written now could not
+ * replace them, and they would become conflicts. */
 bool keyed_original_lacks_past(const struct gossip_node *node,
                                const struct keyed_original *original);
 
-/* Decides whether a copy that is written now has the key, and finds its field beside if so. Returns
- * an enum gossip_reissued. INDEXING, DAMAGED, IO, NOMEM. */
+/* Decides whether the copy of a put or delete can keep its key. If so, finds the values that the
+ * copy must not replace (its field beside). Returns an enum gossip_reissued. INDEXING, DAMAGED, IO,
+ * NOMEM. */
 int keyed_original_judge(struct gossip_node *node, struct keyed_original *original,
                          struct beside *ret_beside);
 

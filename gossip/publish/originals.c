@@ -52,7 +52,8 @@ static int copy_original(struct original *original, struct lineage *lineage,
     return GOSSIP_OK;
 }
 
-/* Gives a waiting value from below a floor the context that its whole branch shows. */
+/* A waiting original that came from below a floor has no context. Now that its whole branch has
+ * arrived, gives it the real one. */
 static int complete(struct reissue *reissue, struct original *original, struct lineage *lineage,
                     const struct frame *frame)
 {
@@ -102,7 +103,8 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
         if (memcmp(reissue->waiting[i].hash, hash, GOSSIP_HASH_SIZE) == 0)
             return is_keyed ? complete(reissue, &reissue->waiting[i], lineage, frame) : GOSSIP_OK;
     }
-    /* A small put must not overtake one that had no room: it could not replace that one's copy. */
+    /* Once one original has found no room, refuse all later ones too. Otherwise a later put would
+     * be copied first, and could not replace the copy of the earlier one. */
     if (reissue->is_full || reissue->waiting_count == REISSUES_MAX ||
         reissue->waiting_bytes + original.bytes > REISSUE_BYTES_MAX) {
         reissue->is_full = true;
@@ -132,7 +134,8 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     return GOSSIP_OK;
 }
 
-/* What an eviction has taken back from a former key stays lost. */
+/* Whether an eviction of our former key has cut this event off. That was on purpose, so we do not
+ * write it again. */
 static bool is_taken_back(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
     uint64_t cut = cuts_of_key(node, author->stored.key, author->stored.epoch);
@@ -158,8 +161,9 @@ static int find_original(void *context, const struct gossip_record *record)
     return originals_note(branch->node, branch->lineage, event->seq, event->hash, &frame);
 }
 
-/* Notes the kept values of an author that its cut or a floor takes away: those below our floor, or
- * else those above it, which came with a peer's floor. */
+/* Notes an own author's kept values that must be written again, because of its cut or a diverging
+ * floor. With are_below it takes those below our floor of the author; otherwise those above, which
+ * came with a peer's floor. */
 static int find_kept(struct gossip_node *node, const struct author *author, bool are_below,
                      struct lineage *lineage)
 {

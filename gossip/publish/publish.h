@@ -11,9 +11,11 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input);
 /* What an own event contains. */
 struct publication_fields {
     const struct gossip_vclock *clock; /* What it has seen; NULL: all that is delivered. */
-    const char *key;                   /* Of a value; NULL: it has none. */
-    const struct beside *beside;       /* NULL: it names none. */
-    const uint8_t *supersedes;         /* GOSSIP_HASH_SIZE bytes, or NULL. */
+    const char *key;                   /* The key of a put or delete; else NULL. */
+    /* Values that the event has seen but must not replace; NULL: none. */
+    const struct beside *beside;
+    /* For a copy after a fork, the hash of the original (GOSSIP_HASH_SIZE bytes); else NULL. */
+    const uint8_t *supersedes;
     const uint8_t *origin;  /* The former key that wrote the superseded event, or NULL. */
     const uint8_t *payload; /* NULL: it has none. */
     size_t payload_size;
@@ -21,8 +23,9 @@ struct publication_fields {
     size_t once_size;
     const struct writer *list; /* It is a list of copies with these bytes, and has nothing else. */
     uint64_t ttl_ms;           /* 0: none. */
-    bool has_lost_key;         /* It is the copy of a put or delete, which readers must skip. */
-    bool leaves;               /* It is no application event, but the last one of this node. */
+    /* It is a copy of a put or delete that could not keep its key, so readers must skip it. */
+    bool has_lost_key;
+    bool leaves; /* It is no application event, but the last one of this node. */
 };
 
 /* Writes one event with these entries, and nothing else. */

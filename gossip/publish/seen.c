@@ -18,7 +18,7 @@ void seen_clear(struct seen *seen)
 
 struct expected {
     const struct token_entry *entry;
-    const char *key; /* NULL: any, or none. */
+    const char *key; /* The key that the event must have; NULL: do not check. */
 };
 
 /* Returns 1 if this is the event that was expected. */
@@ -75,8 +75,8 @@ static int find_event(struct gossip_node *node, const struct token_entry *entry,
     return error;
 }
 
-/* Adds an event and all that it had seen to clock. A cursor that leaves an author out would
- * otherwise give a clock by which a is before b, and b before c, but a not before c. */
+/* Adds an event and all that it had seen to clock. A cursor may leave authors out, and without the
+ * event's past the order of events would not be transitive. */
 static int add_with_past(struct gossip_node *node, struct gossip_dot dot,
                          struct gossip_vclock *clock)
 {
@@ -110,7 +110,8 @@ static int add_pruned_pasts(struct gossip_node *node, const struct gossip_vclock
     return error;
 }
 
-/* For a writer that has failed over: it has seen what is here of the author of a missing event. */
+/* The writer has read at another node, and names an event that we lack. It has then seen all
+ * earlier events of that author, so we add those that we have. */
 static int add_before_missing(struct gossip_node *node, const struct token_entry *entry,
                               struct gossip_vclock *clock)
 {
@@ -140,7 +141,8 @@ static int resolve_context(struct gossip_node *node, const struct publish_terms 
             error = add_before_missing(node, &terms->context.entries[i], &seen->passed);
             continue;
         }
-        /* An event behind a cut replaces nothing, so it says nothing about its past. */
+        /* Skip an event behind a cut. It no longer replaces what it had seen, so the new write must
+         * not replace that either. */
         if (error < 0 || dot.seq != terms->context.entries[i].seq)
             continue;
         seen->shown[seen->shown_count++] = dot;
@@ -149,7 +151,8 @@ static int resolve_context(struct gossip_node *node, const struct publish_terms 
     return error < 0 ? error : gossip_vclock_merge(&seen->past, &seen->passed);
 }
 
-/* The past of a short cursor's base has all that the cursor does not list, if its hash fits. */
+/* Checks that we have the base event of a short cursor, and that the expanded cursor matches its
+ * hash. The base's past then holds all that the cursor leaves out. */
 static int check_base(struct gossip_node *node, const struct token *cursor)
 {
     struct token whole = {0};
@@ -161,7 +164,8 @@ static int check_base(struct gossip_node *node, const struct token *cursor)
     return result;
 }
 
-/* Whether some events here may be in the past of a short cursor's base, but are not known to be. */
+/* Whether we have events that the short cursor does not list and known does not cover. Only its
+ * base can tell whether the writer had seen those. */
 static bool needs_base(const struct gossip_node *node, const struct token *cursor,
                        const struct gossip_vclock *known)
 {
@@ -200,7 +204,8 @@ static enum knowledge known_by_context(void *context, const struct keyed_event *
 
     if (!gossip_vclock_covers_dot(&seen->past, event->dot.author, event->dot.seq))
         return KNOWN_NOT;
-    /* The node that gave the context had it, so it was shown there or was replaced already. */
+    /* The node where the writer read had this event. So the writer saw it there, or it was replaced
+     * already. */
     if (gossip_vclock_covers_dot(&seen->passed, event->dot.author, event->dot.seq))
         return KNOWN_REPLACED;
     for (size_t i = 0; i < seen->shown_count; i++) {
@@ -236,7 +241,8 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
                                      node->authors.items[node->self]->stored.have);
     if (result < 0)
         return result;
-    gossip_vclock_meet(&seen->clock, &node->have); /* Contexts can reach behind cuts. */
+    /* Old contexts may name events that were cut since, so leave those out. */
+    gossip_vclock_meet(&seen->clock, &node->have);
     if (terms->key[0] == '\0')
         return GOSSIP_OK;
     result = siblings_beside(node, terms->key, &seen->clock,
@@ -284,7 +290,8 @@ int seen_judge(struct gossip_node *node, const struct publish_terms *terms)
     siblings_clear(&siblings);
     if (error < 0 || is_met)
         return error;
-    /* The context of another key can never match. After STALE its writer would try for ever. */
+    /* A context of another key can never match. Return INVALID for it, since after STALE the writer
+     * would retry for ever. */
     if (terms->context.count > 0)
         error = find_event(node, &terms->context.entries[0], terms->key, &dot);
     return error < 0 && error != GOSSIP_ERR_NOT_FOUND ? error : GOSSIP_ERR_STALE;

@@ -1,6 +1,7 @@
 /*
- * What a writer had seen: turns the cursor and the context of a publication into the clock and the
- * field beside of its event.
+ * A write replaces only the values that its writer had seen, which the writer tells with a cursor
+ * or a context. This module turns those into the event's clock, and its field beside: the values
+ * within that clock which the event must not replace.
  */
 #ifndef GOSSIP_SEEN_H
 #define GOSSIP_SEEN_H
@@ -11,8 +12,10 @@
 struct seen {
     struct gossip_vclock cursor; /* The events of the cursor, and all that they had seen. */
     struct gossip_vclock past;   /* The same for the events of the context. */
-    struct gossip_vclock passed; /* What came before events of the context that are not here. */
-    struct gossip_dot *shown;    /* The events of the context that count. */
+    /* If the context names an event that we lack: what we have of its author, and the past of
+     * that. */
+    struct gossip_vclock passed;
+    struct gossip_dot *shown; /* The events of the context that count. */
     size_t shown_count;
     struct gossip_vclock clock; /* The context of the new event, with our own last event. */
     struct beside beside;

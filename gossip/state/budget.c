@@ -21,9 +21,11 @@ enum {
     /* Follow at most this many steps from a held-back event to the events that it waits for. */
     WAITS_MAX = 64,
     UNCHARGED_MAX = 200000,
-    /* After so many, a node that restarts is still new. Fewer fit into the budgets anyway. */
+    /* Once a new node has taken this many epochs and certificates for free, it saves that it is
+     * joining, so that a restart does not end the exemption. Fewer fit into the budgets anyway. */
     UNCHARGED_SAVED = 100,
-    /* For so long a peer with more events keeps a node new that has caught up with another. */
+    /* For this long after its start, a new node stays exempt until it has caught up with all alive
+     * peers, not just one. */
     JOINING_MS = 60 * MINUTE_MS,
 };
 
@@ -78,7 +80,8 @@ void budget_note_caught_up(struct gossip_node *node)
 {
     if (node->lasting.uncharged == 0 || floor_is_taking(&node->floor))
         return;
-    /* Nodes that join together are in step with each other while they have nothing. */
+    /* Two new nodes are in step with each other while both are empty. So the exemption lasts while
+     * any alive peer has more. */
     for (size_t i = 0; i < node->peers.count && node->now_ms - node->lasting.start.ms < JOINING_MS;
          i++) {
         const struct peer *peer = node->peers.items[i];
@@ -369,7 +372,8 @@ bool budget_is_outrun(struct gossip_node *node)
            !bucket_has_room(&node->budgets.own[GOSSIP_BUDGET_BYTES], &bytes, node->now_ms);
 }
 
-/* How long the budget needs to make up for our epochs. More than it holds: the clock was wrong. */
+/* How long our budget of epochs needs to refill. A debt larger than the whole budget means that the
+ * wall clock was wrong, and is ignored. */
 static uint64_t own_epochs_debt_ms(const struct gossip_node *node)
 {
     uint64_t debt_ms = most(node->budgets.own_epochs_ms, node->wall_ms) - node->wall_ms;

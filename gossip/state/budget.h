@@ -20,9 +20,9 @@ struct gossip_node;
 
 /* How much of its budgets a peer has used. */
 struct peer_budget {
-    /* By everything of its key, at the time when it was written. */
+    /* Charged for all that the peer's key has signed, as of the time when it was written. */
     struct bucket written[GOSSIP_BUDGETS];
-    /* By what it brought itself, at the time of arrival. */
+    /* Charged for what the peer has sent us itself, as of its arrival. */
     struct bucket brought[GOSSIP_BUDGETS];
     bool was_told[GOSSIP_BUDGETS];    /* Whether the user was told that a budget was used up. */
     uint64_t told_ms[GOSSIP_BUDGETS]; /* When the user was last told. */
@@ -40,8 +40,11 @@ struct budgets {
     struct bucket own[GOSSIP_BUDGETS]; /* What this node would have used up at its peers. */
     struct postponed *postponed;       /* A ring of POSTPONED_MAX; NULL: none yet. */
     size_t postponed_count;            /* How many there have been. */
-    bool is_joining;        /* The store says that a long first catching up is not over. */
-    uint64_t own_epochs_ms; /* By the wall clock: when peers have made up for our epochs. */
+    /* Saved in the store: this node is new, and has not finished catching up with a large
+     * cluster. */
+    bool is_joining;
+    /* The wall time at which our budget of epochs at our peers will be full again. */
+    uint64_t own_epochs_ms;
 };
 
 /* Who has written something, and who brings it. */
@@ -97,12 +100,13 @@ bool budget_postpones_author(struct gossip_node *node, uint32_t peer,
                              const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
 bool budget_postpones_record(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE]);
 
-/* Counts an own event of this size; and whether peers with this node's limits now take its events
- * more slowly than it has written them. */
+/* The first counts an own event of this size. The second returns whether we write faster than peers
+ * would accept, if they have the same limits as we do. */
 void budget_note_own(struct gossip_node *node, uint64_t size);
 bool budget_is_outrun(struct gossip_node *node);
 
-/* Counts an own epoch, across restarts (NOMEM); and whether those are a day ahead of the budget. */
+/* The first counts a new own epoch, and saves the count (NOMEM). The second returns whether we have
+ * opened a day's worth more epochs than the budget refills. */
 int budget_note_own_epoch(struct gossip_node *node);
 bool budget_is_outrun_by_epochs(const struct gossip_node *node);
 

@@ -7,30 +7,38 @@
 
 #include "gossip/retention.h"
 
-/* Added to a side: the other side holds a patch, which kept.h reads with it. */
+/* A flag in floor_marks.side. The table has two sides for kept events. With this flag, the spare
+ * side holds changes that readers must apply on top of the main one (values/kept.h). */
 enum { SIDE_PATCHED = 2 };
 
-/* The part that is saved. All zero: the store has never had a floor. */
+/* What the store saves about its floor. All zero: it has never had one. */
 struct floor_marks {
-    uint64_t passed;      /* No event up to this delivery number is left that counts. */
-    uint64_t last_gone;   /* The greatest delivery number that an event below the floor had. */
-    uint64_t side;        /* 0 or 1: where the kept events are. It may have SIDE_PATCHED. */
-    uint64_t kept;        /* How many these are. */
-    uint64_t taken;       /* Floors that were taken. */
-    uint64_t found;       /* Values that peers have brought. */
-    uint64_t measured;    /* The events after passed, up to this delivery number, */
-    uint64_t bytes;       /* take this much room. */
-    uint64_t is_littered; /* 1: events below the floor, or the other side, are still stored. */
-    uint64_t sum;         /* Of kept_summand() over the kept events. */
-    uint64_t began_ms;    /* floor_began() when the store got its first floor. */
+    uint64_t passed;    /* Pruning has dealt with all events up to this delivery number. */
+    uint64_t last_gone; /* The greatest delivery number that an event below the floor had. */
+    /* Which of the table's two sides holds the kept events: 0 or 1, perhaps with SIDE_PATCHED. */
+    uint64_t side;
+    uint64_t kept;     /* How many events are kept below the floor, such as present values. */
+    uint64_t taken;    /* How many floors we have taken. */
+    uint64_t found;    /* How many missing values we have got from peers: sync/audit.h. */
+    uint64_t measured; /* The delivery number up to which we have added up the sizes of events. */
+    uint64_t bytes;    /* The size of the events after passed, up to measured. */
+    /* 1: pruned events, or entries on the spare side, still wait to be deleted from the store. */
+    uint64_t is_littered;
+    uint64_t sum;      /* A checksum: the sum of kept_summand() over the kept events. */
+    uint64_t began_ms; /* floor_began() when the store got its first floor. */
     /* 0.2.0 does not save the rest. */
     uint64_t counts_pages; /* 1: bytes includes the room that is lost at the ends of pages. */
-    uint64_t is_forced;    /* 1: a limit has pruned events that a present member lacked. */
-    uint64_t is_thinned;   /* 1: values were dropped that only events above the floor replace. */
-    uint64_t skips;        /* Slices that have pruned events behind one that had to stay. */
+    /* 1: the store's size limit made us prune events that a present member lacked. */
+    uint64_t is_forced;
+    /* 1: to make room, we dropped kept values whose replacing events are still above the floor. */
+    uint64_t is_thinned;
+    /* How many steps of pruning went on past an event that had to stay, and so did not move
+     * passed. */
+    uint64_t skips;
 };
 
-/* Grows with each slice of pruning. */
+/* A number that grows with each step of pruning, so that callers can tell whether the floor has
+ * moved. */
 static inline uint64_t marks_version(const struct floor_marks *marks)
 {
     return marks->passed + marks->skips;
@@ -39,8 +47,8 @@ static inline uint64_t marks_version(const struct floor_marks *marks)
 /* How far the node is with taking a peer's floor: take.c. */
 enum floor_stage {
     FLOOR_RESTING, /* It takes none, or has not yet accepted the floor's authors. */
-    FLOOR_FILLING, /* The values of that floor gather on the spare side. */
-    FLOOR_TURNING, /* They are all there. */
+    FLOOR_FILLING, /* The floor's values are being saved on the spare side of the table. */
+    FLOOR_TURNING, /* All values are saved, and the commit that switches sides is to come. */
 };
 
 /* Why a node may take a peer's floor, in the order of docs/reference/protocol.md, "Who takes a
@@ -49,30 +57,35 @@ enum floor_reason {
     REASON_NONE,
     REASON_GIVER_WAS_AWAY,
     REASON_AUTHOR_WAS_AWAY,
-    /* With the next four, members may not know what this store lacks. */
+    /* In the next four cases, members may have pruned because they did not know what this store
+     * lacks. */
     REASON_WAS_DOWN, /* Nothing had been delivered for a long time, or ever. */
     REASON_WAS_SET_BACK,
-    REASON_ALL_HAVE_PRUNED, /* That shows a store that was set back without any other sign. */
+    /* All peers have pruned what we lack, so our store was probably set back unnoticed. */
+    REASON_ALL_HAVE_PRUNED,
     REASON_IS_YOUNG,
     REASON_FORCED,
     REASON_LOST_OWN_EVENTS,
     REASON_OTHER_BRANCH,
     REASON_LONG_GAP,
-    REASON_BY_ORDER, /* gossip take-floor */
+    REASON_BY_ORDER, /* The user has run `gossip take-floor`. */
     REASON_IS_OBSERVER,
     FLOOR_REASONS,
 };
 
-/* floor_store.c. An author with a floor has the base of that floor, unless the node is an observer.
- * An author has diverged only while a floor is taken, and only an own one, above its floor. */
+/* This node's floor: floor_store.c. Each author with pruned events has author->base, its state at
+ * the floor, unless the node is an observer. author->diverged is set only while a floor is taken,
+ * only for an own author, and lies above its floor. */
 struct floor {
     struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
     struct floor_marks marks;
-    bool exists;            /* The node keeps events, and some author's floor is above 0. */
-    uint32_t swept;         /* The authors before this one have no litter. */
-    size_t twins;           /* So many references are in the table too. */
-    struct repack *repack;  /* repack.c; NULL: it has no work. */
-    uint64_t copies_passed; /* Copies and lists that have gone below the floor in this run. */
+    bool exists; /* The node keeps events, and some author's floor is above 0. */
+    /* The pruned events of all authors before this number have been deleted from the store. */
+    uint32_t swept;
+    size_t twins; /* How many references (references.h) have their second copy in the table. */
+    struct repack *repack; /* repack.c; NULL: it has no work. */
+    /* How many copies from the repair of forks, and lists of them, were pruned in this run. */
+    uint64_t copies_passed;
     enum floor_stage stage;
     const struct peer *giver; /* The peer that gap.c last asked for its floor, or NULL. */
     uint64_t still_ms;        /* A peer needs our floor: it must not move before then. prune.c. */
@@ -95,7 +108,8 @@ enum receipt_flag {
     RECEIPT_TAKES_FLOORS = 2,
     RECEIPT_SHOWS_VALUES = 4,
     RECEIPT_HAS_FLOOR = 8,
-    RECEIPT_TAKES_VALUES = 16, /* It takes values below its floor on the word of others. */
+    /* It may lack values below its floor, and accepts them from peers: sync/audit.h. */
+    RECEIPT_TAKES_VALUES = 16,
     RECEIPT_SHARES_LINKS = 32, /* It answers QUERY_LINKS and QUERY_BARE. */
     RECEIPT_IS_FORCED = 64,    /* As in struct floor_marks. */
     RECEIPT_IS_JAMMED = 128,   /* As in struct space. */
@@ -109,13 +123,14 @@ enum { AUDIT_STAMP_SIZE = 3 * 8 };
 /* One author of which one of two nodes has less than the other: lacks.h. */
 struct lack {
     uint8_t author[GOSSIP_ID_SIZE];
-    uint64_t seq; /* What the other had at since_ms; 0: there is none. */
+    /* The last event that the node which is ahead had at since_ms; 0: nothing is lacking. */
+    uint64_t seq;
     uint64_t has;
-    uint64_t offset; /* The furthest part of a run that has come since has grew. */
+    uint64_t offset; /* How many bytes of the next run have arrived, as far as its parts show. */
     uint64_t since_ms;
     uint64_t moved_ms;
-    uint64_t seen_ms;   /* When an exchange last showed it, */
-    uint64_t waited_ms; /* and for how long they have shown it without progress. */
+    uint64_t seen_ms;   /* When an exchange last showed this lack. */
+    uint64_t waited_ms; /* For how long exchanges have shown it without progress. */
 };
 
 /* A peer has pruned an event that we asked for: gap.c. state is never TAKING or UNABLE, which
@@ -123,8 +138,10 @@ struct lack {
 struct peer_gap {
     enum gossip_gap state;
     uint8_t author[GOSSIP_ID_SIZE];
-    uint64_t seq;         /* 0: instead, its floor covers another chain of ours. */
-    uint64_t since_ms;    /* Since when we know. */
+    /* The pruned event. 0: none is missing, but the peer's floor covers another branch of our own
+     * chain. */
+    uint64_t seq;
+    uint64_t since_ms;    /* When we learnt of the gap. */
     uint64_t due_ms;      /* Do not ask for its floor before then. */
     bool is_trusted;      /* The user has told us to take its floor. */
     uint64_t overtime_ms; /* Spent on attempts to take its floor that ran out of time. */
@@ -132,10 +149,10 @@ struct peer_gap {
 
 /* Requests for receipts between a peer and us: receipts.c. */
 struct asking {
-    unsigned unanswered; /* Of ours. */
+    unsigned unanswered; /* Our requests in a row that the peer has not answered. */
     uint64_t asked_ms;
-    size_t place;   /* Where our next one goes on in the list of authors. */
-    bool has_asked; /* It has made one. */
+    size_t place;   /* Where in the list of authors our next request begins. */
+    bool has_asked; /* The peer has asked us for a receipt. */
 };
 
 /* What a peer has, as far as its present process has told us: holdings.c. clock names only events
@@ -143,21 +160,23 @@ struct asking {
 struct holdings {
     uint64_t advanced_ms; /* When clock last grew. */
     bool is_known;
-    bool is_reported; /* Some of this is a neighbour's word. */
+    bool is_reported; /* Some of this comes from a neighbour's report, not from the peer itself. */
     struct gossip_vclock clock;
-    bool has_receipt; /* The next three are known. */
+    bool has_receipt; /* The peer has sent a receipt, so flags, revision and cuts are known. */
     unsigned flags;
-    uint64_t revision;   /* Changes when it may have got values without their events. */
-    uint64_t cuts;       /* A sum over the cuts that it knows. */
-    uint32_t version;    /* As in struct gossip_member. */
-    bool seems_old;      /* Its version knows no receipts. */
-    bool misreads_floor; /* Its version does not know the lists of its own copies. */
+    uint64_t revision; /* Changes when it may have got values without their events. */
+    uint64_t cuts;     /* A sum over the cuts that it knows. */
+    uint32_t version;  /* As in struct gossip_member. */
+    bool seems_old;    /* Its version knows no receipts. */
+    /* Its version would misread our floor: see would_copy_again() in sync/pages.c. */
+    bool misreads_floor;
 
-    /* It holds another event under this dot; seq 0: we know of none. */
+    /* The peer holds a different event than we do under this dot; seq 0: we know of none. */
     struct gossip_dot differs;
-    uint64_t differs_ms; /* Since when we know. */
+    uint64_t differs_ms; /* When we learnt of that difference. */
 
-    /* The rest belongs to other files. It stands here because it ends with the same process. */
+    /* Other files own the remaining fields. They stand here because they too are forgotten when the
+     * peer restarts. */
     struct lack ours; /* What this node lacks. */
     struct lack theirs;
     struct asking asking;
@@ -167,19 +186,21 @@ struct holdings {
     size_t records;     /* We had so many records when it last showed the same ones. */
     size_t revocations; /* So many of these were evictions, removals and renewals. */
 
-    /* audit.c has compared values, in this state. A node with a floor saves that instead. */
+    /* We have compared values with the peer (audit.c), when both nodes were as audit_stamp says. A
+     * node with a floor saves the stamp in its store instead. */
     bool is_audited;
     uint8_t audit_stamp[AUDIT_STAMP_SIZE];
-    uint64_t branch_cuts; /* The cuts when we last copied all that it has of our pruned branches. */
+    /* cuts_sum() when we last recovered all that the peer has of our pruned branches. */
+    uint64_t branch_cuts;
 };
 
 /* For how long we have not heard a member: absence.c. since_ms is not in the future. */
 struct absence {
-    uint64_t before_ms; /* In earlier runs of this node. */
+    uint64_t before_ms; /* The absence that had built up before since_ms, as in earlier runs. */
     uint64_t since_ms;  /* In this run: when it was last heard, or became known. */
     uint64_t since_wall_ms;
-    uint64_t saved_ms; /* What the store says. */
-    bool was_in_step;  /* In this run. */
+    uint64_t saved_ms; /* The absence that the store has saved. */
+    bool was_in_step;  /* We have been in step with the member in this run. */
     bool was_long;     /* One of us may have given the other up, and we were not in step since. */
 };
 
@@ -188,7 +209,7 @@ struct reported {
     uint64_t heard_ms;  /* When some node last heard it; 0: we do not know. */
     uint64_t fresh_ms;  /* Until then it counts as heard. */
     uint32_t informant; /* The neighbour that has told so. */
-    uint8_t boot;       /* Of its boot id, to notice a restart. */
+    uint8_t boot;       /* The low byte of the member's boot id, to notice a restart. */
 };
 
 /* Our questions to one neighbour. */
@@ -196,30 +217,33 @@ struct reporter {
     struct question *question; /* The last one; NULL before the first. */
     uint64_t asked_ms;
     unsigned unanswered;
-    uint64_t surveyed_ms; /* When we last began a question about all that it has answered. */
+    /* When we began the last question about all unheard members that this neighbour has fully
+     * answered. */
+    uint64_t surveyed_ms;
 };
 
 /* When to ask neighbours for reports: reports.c. */
 struct reports {
     uint64_t due_ms;          /* When to look whether a question is due; 0: never. */
     uint64_t round_ms;        /* When to ask about all present members that we do not hear. */
-    uint64_t absent_ms;       /* When to ask about absent ones too, */
-    uint64_t absent_pause_ms; /* and the pause after that. */
+    uint64_t absent_ms;       /* When a round next asks about absent members too. */
+    uint64_t absent_pause_ms; /* The pause after that round. It grows each time. */
     uint64_t explored_ms;     /* When we last asked a neighbour that is nobody's informant. */
-    uint64_t pruning_ms;      /* When pruning may next cause a question, */
-    uint64_t pause_ms;        /* and the pause after that one. */
-    uint64_t survey_ms;       /* When the last survey began. */
-    uint64_t surveying_ms;    /* Until when it is repeated. */
-    uint64_t cut_ms;          /* When a cut last took events back here; 0: never. */
-    uint32_t next;            /* The neighbour to explore next. */
+    /* When we may next ask between rounds because pruning waits for a member. */
+    uint64_t pruning_ms;
+    uint64_t pause_ms; /* The pause after that question. It grows while members make no progress. */
+    uint64_t survey_ms;    /* When the last survey began. */
+    uint64_t surveying_ms; /* Until when we repeat the questions of that survey. */
+    uint64_t cut_ms;       /* When a cut last took events back here; 0: never. */
+    uint32_t next;         /* The neighbour to explore next. */
 };
 
 /* When to ask peers for receipts: receipts.c. */
 struct receipts {
-    uint32_t version;        /* What our receipts tell. */
+    uint32_t version;        /* Our own version, as our receipts tell it. */
     uint64_t due_ms;         /* When to ask all that lack something; 0: no need. */
     bool is_hurried;         /* A writer waits: ask in this batch. */
-    uint64_t pause_ms;       /* From then to the next time. */
+    uint64_t pause_ms;       /* The pause before we ask again after due_ms. */
     uint64_t poll_ms;        /* Do not ask a peer without a reason before then. */
     uint64_t floor_first_ms; /* Take no events before then: only a floor can make room. */
 };

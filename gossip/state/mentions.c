@@ -8,7 +8,8 @@
 #include "gossip/gossip.h"
 #include "gossip/state/authors.h"
 
-/* Sets need no reference, so they pay off for much shorter lists than contexts do. */
+/* The least number of authors in a set. Unlike a packed context, a set needs no stored reference,
+ * so it pays off for short lists too. */
 enum { SET_LEAST = 16 };
 
 enum { BLOCK = 32, BLOCKS_PER_WORD = 2, CACHED_MAX = 1 << 20 };
@@ -33,8 +34,9 @@ int words_add(struct words *words, uint32_t word)
     return GOSSIP_OK;
 }
 
-/* An item is one number, or a set: its first word, its pairs, and a checksum. A pair says before
- * which block of 32 authors it ends, and has the bits that all its blocks share. */
+/* The number of words in an item. An item is one author's number, or a set: a first word, pairs of
+ * words, and a checksum. The pairs encode a bitmap in runs of equal 32-bit blocks: each has the
+ * index at which its run ends, and the bits. */
 static size_t size_of(const uint32_t *item)
 {
     return *item < MENTIONS_SET ? 1 : 2 * (size_t)(*item - MENTIONS_SET) + 2;

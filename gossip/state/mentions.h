@@ -1,7 +1,8 @@
 /*
- * The authors that an author has named, in that order. Memory and store hold them as words. A word
- * is the number of an author, or part of a *set*: many authors that were named ascending by id, as
- * a first event does. docs/stores.md, "Packing".
+ * An event refers to other authors by small numbers, which its author assigns in the order in which
+ * it first "mentions" them. This module holds that list for each author, as 32-bit words. A word is
+ * the local number of one author, or part of a "set": a bitmap of many authors that were mentioned
+ * in the order of their ids, as in a first event. docs/stores.md, "Packing".
  */
 #ifndef GOSSIP_MENTIONS_H
 #define GOSSIP_MENTIONS_H
@@ -13,12 +14,12 @@
 struct author;
 struct authors;
 
-/* Lists of so many authors are packed. Tests choose less, and then also pack what does not shrink.
- */
+/* Lists of at least this many authors are packed. Tests choose a smaller number, and then lists are
+ * packed even if that saves nothing. */
 enum { PACK_LEAST = 256 };
 
-/* This word plus its number of pairs begins a set. Alone, it tells a store that it may drop the
- * author's words after it. */
+/* The first word of a set is this value plus the set's number of pairs. The bare value marks the
+ * end of the list: a store may drop the author's words after it. */
 #define MENTIONS_SET UINT32_C(0x80000000)
 
 struct words {
@@ -29,11 +30,14 @@ struct words {
 
 struct mentions {
     struct words words;
-    size_t read;         /* The words after these are the beginning of a set. */
-    size_t packed_words; /* The last set ends after so many words, */
-    size_t packed;       /* and so many mentions. */
+    /* How many words are decoded. Any further ones are a set that is not complete yet. */
+    size_t read;
+    size_t packed_words; /* The number of words up to the end of the last set. */
+    size_t packed;       /* The number of mentions that those words stand for. */
     uint32_t *unpacked;  /* These mentions, while they are cached; else NULL. */
-    uint32_t *bits;      /* All mentions, by number; NULL while the words are much smaller. */
+    /* A bitmap of all mentioned authors, for fast lookup; NULL if it would be much larger than the
+     * words. */
+    uint32_t *bits;
     size_t block_count;
     uint64_t hint; /* What mentions_find() has last found for this author. */
 };
@@ -41,7 +45,8 @@ struct mentions {
 /* The cache of unpacked mentions of all authors. */
 struct mentions_cache {
     size_t count;
-    uint32_t spare[]; /* Room for all authors, so that reading needs no memory. */
+    /* A buffer with room for all authors, so that unpacking cannot fail for lack of memory. */
+    uint32_t spare[];
 };
 
 /* Leaves an author without mentions. */

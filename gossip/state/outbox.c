@@ -55,7 +55,8 @@ static struct box_header next_header(const struct gossip_node *node, const struc
                                .counter = peer->counter + 1};
 }
 
-/* Pulls and acks claim nothing that a crash could make false. */
+/* Encrypts and queues one datagram. Most wait until the batch is saved. Pulls and acks may leave
+ * earlier, because they claim nothing that a crash could make false. */
 static int send_box(struct gossip_node *node, struct peer *peer, const uint8_t *plain, size_t size)
 {
     struct box_header header = next_header(node, peer);

@@ -12,7 +12,7 @@
 int node_send(struct gossip_node *node, uint32_t peer, enum message_kind kind,
               const uint8_t *message, size_t size);
 
-/* The same for a question that several files ask. */
+/* Encodes and sends a request for hashes of events, as node_send() does. */
 int node_ask_hashes(struct gossip_node *node, uint32_t peer, const struct wire_hashes_ask *ask);
 
 /* Whether this node and a peer have a common key for boxes. Computes it at the first call. */

@@ -64,7 +64,7 @@ void node_hearing_changed(struct gossip_node *node)
                              random_below(&node->random, 1 + TELL_APART_MS * node->peers.count);
 }
 
-/* Many changes come together, as when a cluster starts. */
+/* We wait three periods, so that one round covers many changes, as when a cluster starts. */
 void reports_soon(struct gossip_node *node)
 {
     struct reports *reports = &node->reports;

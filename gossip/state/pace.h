@@ -17,9 +17,9 @@ uint64_t pace_jitter(struct gossip_node *node, uint64_t interval_ms);
 void pace_note_round(struct gossip_node *node);
 void pace_slow_down(struct gossip_node *node, uint64_t limit_ms);
 
-/* Call this when a new process of a peer is met. The node keeps its usual pace for some periods.
- * Else the many answers of a first meeting would slow it down at once, while its ways are untried.
- */
+/* Call this when we meet a new process of a peer. The node then keeps its usual pace for some
+ * periods. Otherwise the many answers of a first meeting would slow it down at once, before it has
+ * found out which paths work. */
 void pace_note_start_of_peer(struct gossip_node *node);
 
 /* Whether it is time to tell peers which nodes we hear. If so, that counts as done. */

@@ -3,15 +3,16 @@
 #include <stdlib.h>
 
 enum {
-    /* At 50 % loss, so many in a row are lost by chance once in 500 times. */
+    /* After this many lost trials in a row the path counts as narrow. Even at 50 % loss that
+     * happens by chance only once in 500 times. */
     LOST_TO_NARROW = 3 * PATH_TRIALS,
-    KNOWN_MS = 600000, /* RFC 8899, 5.1.1. */
+    KNOWN_MS = 600000, /* How long we trust what we know of a path (RFC 8899, 5.1.1). */
     ARRIVING_MAX = 64,
 };
 
 struct pieces {
     struct arriving {
-        uint64_t counter; /* Of the first piece; 0: this place is free. */
+        uint64_t counter; /* The box counter of the first piece; 0: this slot is free. */
         size_t size;
         unsigned count;
         unsigned has; /* A bit for each piece. */

@@ -1,7 +1,8 @@
 /*
- * The path to one peer may drop large datagrams without a word. Acks show that: the node notes the
- * boxes that are larger than any that has arrived. If all of them are lost, it sends large messages
- * in pieces for a while, as in RFC 8899. A path that carries hellos carries pieces.
+ * The path to a peer may silently drop large datagrams. To find that out, we watch the acks for
+ * "trials": boxes that are larger than any that has arrived. If these are all lost, we send large
+ * messages in pieces for a while, as in RFC 8899. No piece is larger than a hello, which the path
+ * has carried.
  */
 #ifndef GOSSIP_PATH_H
 #define GOSSIP_PATH_H
@@ -21,15 +22,15 @@ struct pieces;
 /* All zero: nothing is known. */
 struct path {
     size_t proven;     /* The largest datagram that has arrived. */
-    bool is_narrow;    /* Larger ones do not. */
-    uint64_t until_ms; /* Then both are forgotten. */
+    bool is_narrow;    /* Datagrams larger than that get lost. */
+    uint64_t until_ms; /* When to forget proven and is_narrow, since the path may change. */
     struct {
         uint64_t counter;
         size_t size;
         uint64_t sent_ms;
     } trials[PATH_TRIALS]; /* Larger boxes that no ack has told of yet. */
     unsigned trial_count;
-    unsigned lost; /* Trials in a row. */
+    unsigned lost; /* How many trials in a row were lost. */
 
     struct pieces *pieces; /* Messages of the peer that are arriving; NULL before the first. */
 };
@@ -43,7 +44,8 @@ unsigned path_count_pieces(struct path *path, size_t size, uint64_t now_ms);
 
 void path_note_sent(struct path *path, uint64_t counter, size_t size, uint64_t now_ms);
 
-/* A box that is younger than late_ms may only have been overtaken. */
+/* Learns from an ack which trials have arrived. A missing one counts as lost only if it is older
+ * than late_ms, since it may just be reordered. */
 void path_note_ack(struct path *path, const struct ack *ack, uint64_t late_ms, uint64_t now_ms);
 
 /* Writes one piece of plain, which is a kind and its message. Returns its size. */

@@ -308,10 +308,10 @@ struct peer {
     struct holdings holdings;
     struct records_first records_first;
     struct goal goal;
-    enum fill_stage stage;     /* As it has told. */
-    uint8_t drained_hops;      /* As it has told: no member so near to it has more, */
-    uint8_t waiting_hops;      /* and so many joins lead to a node that has not answered. */
-    uint64_t awaited_until_ms; /* readiness.c: for word of what it has; 0: it is not awaited. */
+    enum fill_stage stage;     /* As it has told: sync/readiness.h explains these three. */
+    uint8_t drained_hops;      /* Within this distance of it, no member has more than it has. */
+    uint8_t waiting_hops;      /* So many joins lead from it to an address that has not answered. */
+    uint64_t awaited_until_ms; /* Until when readiness waits for it; 0: it is not awaited. */
     struct absence absence;
     struct reported reported;
     struct reporter reporter;

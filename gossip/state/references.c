@@ -9,26 +9,32 @@
 enum {
     CHECKSUM_SIZE = 8,
     INDEX_SIZE = 3,
-    CHECK_SIZE = 4,         /* Packed bytes repeat so much of their reference's checksum. */
-    ENTRIES_MAX = 2048,     /* A reference fits into one entry of a table. */
-    CHANGES_PER_AUTHOR = 8, /* So references grow with the authors, and not with time. */
+    /* Packed data carries this many bytes of its reference's checksum, to detect a wrong
+     * reference. */
+    CHECK_SIZE = 4,
+    /* The most authors in one reference, so that it fits into one entry of a table. */
+    ENTRIES_MAX = 2048,
+    /* Limits the stored changes of counters, so that references grow with the number of authors and
+     * not with time. */
+    CHANGES_PER_AUTHOR = 8,
     BLOCK = 32,
     CONTEXT_MARK_SIZE = 2,
 };
 
-/* No context or anchor begins with this varint, and no excerpt has the seq 0. */
+/* The prefix of packed data. It is unambiguous: no plain context or anchor begins with this varint,
+ * and no excerpt has the seq 0. */
 static const uint8_t mark[GOSSIP_ID_SIZE + 1] = {0x80};
 static const char prefix[] = "reference ";
 
 struct reference_change {
     uint64_t seq;
-    uint32_t index;  /* Of its reference. */
+    uint32_t index;  /* The reference that made this change. */
     uint32_t before; /* The same author's change before it, plus 1; 0: none. */
 };
 
 struct reference_author {
     uint8_t id[GOSSIP_ID_SIZE];
-    uint32_t last; /* As before. */
+    uint32_t last; /* The index of the author's newest change, plus 1; 0: none. */
 };
 
 struct references *references_create(const struct authors *authors,
@@ -236,7 +242,8 @@ static void name_newest(const struct references *references, struct writer *byte
     append_bytes(bytes, references->items[references->count - 1].data, CHECK_SIZE);
 }
 
-/* Returns the number of references up to the one that is named; 0 if that is not here. */
+/* Reads which reference some packed bytes are based on. Returns its index plus 1, or 0 if we do not
+ * have it. */
 static size_t read_name(const struct references *references, struct reader *reader)
 {
     uint64_t index = read_varint(reader);
@@ -360,7 +367,9 @@ int references_roster(const struct references *references, struct roster *roster
     return error;
 }
 
-/* Later authors change neither the ranks of earlier ones, nor their order by id. */
+/* Sets the roster's counters to those after count references. The roster may also hold authors that
+ * came later. They do no harm, since they change neither the ranks of earlier authors nor their
+ * order. */
 static int set_roster(struct references *references, size_t count)
 {
     int error = GOSSIP_OK;

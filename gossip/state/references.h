@@ -12,23 +12,24 @@
 #include "gossip/state/batch.h"
 
 struct references {
-    const struct authors *authors; /* These two are the node's. */
+    const struct authors *authors; /* This and have point into the node. */
     const struct gossip_vclock *have;
     size_t least; /* As PACK_LEAST; 0: nothing is packed. */
 
-    struct writer *items; /* As they are stored. Those that were not offered are empty. */
+    /* The references as they are stored. One that has not been loaded yet is empty. */
+    struct writer *items;
     size_t capacity;
-    size_t count; /* So many are in use, */
-    size_t saved; /* and so many are meta records. */
+    size_t count; /* How many references are in use. */
+    size_t saved; /* How many of them are saved as meta records. */
 
-    struct reference_author *named; /* By number. */
+    struct reference_author *named; /* The authors that the references name, by local number. */
     size_t named_count;
     size_t named_capacity;
     struct reference_change *changes;
     size_t change_count;
     size_t change_capacity;
     struct roster roster;
-    size_t roster_of; /* The roster has the seqs of so many references. */
+    size_t roster_of; /* The counters in roster are those after this many references. */
 };
 
 /* NULL without memory. A recovery reads an old store with all arguments zero. */
@@ -42,8 +43,9 @@ static inline bool references_pack(const struct references *references, uint64_t
     return references->least != 0 && count >= references->least;
 }
 
-/* Loading: offer stored references in any order. That returns 1, or 0 if the bytes are none. Then
- * use them, up to the first that is missing. With a node's authors, that one means DAMAGED. */
+/* To load, pass each stored reference to references_offer(), in any order. It returns 1, or 0 if
+ * the bytes are no reference. Then references_use() applies them up to the first missing one.
+ * Outside a recovery, a missing one is DAMAGED. */
 bool references_is_in(const struct gossip_meta_record *meta);
 int references_offer(struct references *references, const uint8_t *bytes, size_t size);
 int references_use(struct references *references);
@@ -52,7 +54,8 @@ int references_use(struct references *references);
  * is about to reach, or NULL. */
 int references_update(struct references *references, const struct gossip_vclock *coming);
 
-/* Whoever saves packed bytes adds the new references to the same save, and then says so. */
+/* Packed bytes are unreadable without their references. So add the new references to the same save
+ * with the first call, and make the second when it has succeeded. */
 int references_save(const struct references *references, struct batch *batch);
 void references_note_saved(struct references *references);
 

@@ -119,9 +119,9 @@ struct greeter {
     struct heard_hellos own_hellos; /* Hellos in the name of our own key. */
     struct bucket wakes;            /* Limits the hellos that own events cause. */
     uint64_t wake_ms;               /* The next event that may cause some comes after this. */
-    unsigned calls;                 /* Rounds of hellos that greet_call() has yet to send, */
-    uint64_t call_ms;               /* when the next one may go, */
-    size_t next_called;             /* and the target with which it begins. */
+    unsigned calls;                 /* Rounds of hellos that greet_call() has yet to send. */
+    uint64_t call_ms;               /* When the next of these rounds may go. */
+    size_t next_called;             /* The target with which that round begins. */
 };
 
 /* When the node talks to its peers unasked: pace.c. */

@@ -13,7 +13,7 @@ struct stranger {
     char name[GOSSIP_NAME_MAX + 1];
     struct gossip_address address;
     uint64_t heard_ms;
-    uint32_t expiry; /* The upper bits of its rights. */
+    uint32_t expiry; /* The bits of its certificate's rights that say when it expires. */
     struct write_limit limit;
 };
 

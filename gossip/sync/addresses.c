@@ -14,7 +14,8 @@ enum {
     INTRODUCED_TO = 4,
     INTRODUCED_TO_IF_MANY = 1,
     MANY = 8,
-    /* How often the node asks for a new member in slow rounds, unless it gets an address. */
+    /* If a member is known only from reports, we ask for its address this many more times after our
+     * questions have slowed down. Getting an address ends that. */
     SOUGHT_MAX = 8,
     ADDRESSES_SHOWN = 30, /* What fits into a datagram. */
     ENTRY_SIZE = GOSSIP_ID_SIZE + ADDRESS_SIZE,
@@ -248,8 +249,8 @@ static bool should_tell_sought(const struct gossip_node *node, const struct peer
            peer->presence.missed == 0;
 }
 
-/* Tells the peer that we watch who has lost it. A NAT may have closed the way, and only the node
- * behind it can open that again. */
+/* Tells the peer that we watch (round.c) that asker cannot reach it. A NAT may have closed the path
+ * between them, and only the node behind the NAT can open it again. */
 static int tell_sought(struct gossip_node *node, const struct peer *sought,
                        const struct peer *asker)
 {
@@ -326,8 +327,9 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-/* Reports tell that such a member lives. So we ask for only about one of them each time, but first
- * try whether there is a direct way. */
+/* Returns whether to leave a member out of this question for addresses. If reports show that it
+ * lives, its address is not urgent, and each question names only about one such member. A member
+ * that we have never reached first gets SOUGHT_MAX tries, which this function counts. */
 static bool put_off_asking(struct gossip_node *node, struct peer *peer)
 {
     if (!presence_is_reported(node, peer) || presence_settled_ms(node, peer) > node->now_ms)

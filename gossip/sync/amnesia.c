@@ -381,8 +381,9 @@ static bool has_joined_itself(const struct gossip_node *node)
     return peers->target_count > 0;
 }
 
-/* Whether peers have told enough and no double is in sight. If the store may be a copy, a double
- * gets some time to show up. */
+/* Moves to START_HEARD once peers have told enough. Returns whether the wait may end, which also
+ * needs that no double is in sight. If the store may be a copy, a double gets some time to show up.
+ */
 static bool advance_wait(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;

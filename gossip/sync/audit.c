@@ -18,30 +18,38 @@
 #include "gossip/values/key_index.h"
 
 enum {
-    /* So a comparison takes a few hundredths of the peer's time. */
+    /* The pause between two pages, so that a comparison takes only a few percent of the peer's
+     * time. */
     PAUSE_MS = 64,
     BUDGET_PAUSE_MS = 1000,
-    /* So a liar cannot make us use up our own budget at our peers. */
+    /* The pause after we delete a revived value. Without it, a lying peer could make us write so
+     * many deletes that our other peers would throttle us. */
     DELETE_PAUSE_MS = 100,
-    /* In a large cluster: so many comparisons at once, and then one an hour. */
+    /* Limits the work in a large cluster: a burst of this many comparisons, and then one an
+     * hour. */
     AUDITS_MAX = 32,
     /* A comparison that takes longer lets another peer have its turn. */
     HOURS_MAX = 24,
-    /* A comparison waits so long for copies. If they are not written, it is repeated later. */
+    /* After reading a pruned branch of ours, the comparison waits this long for its events to be
+     * written again. If they are not, the comparison is repeated later. */
     COPIES_MS = 60000,
 };
 
 struct audit {
     struct fetch fetch;
     uint64_t end_ms;
-    uint8_t stamp[AUDIT_STAMP_SIZE]; /* Of both nodes at the beginning. */
-    uint64_t passed;                 /* Our floor when we asked for the page. */
-    struct gossip_vclock clock;      /* What the peer had confirmed by then. */
-    bool corrects;                   /* We look for revived values. Else for missing ones. */
+    /* Sums up the floors, values and cuts of both nodes when the comparison began. */
+    uint8_t stamp[AUDIT_STAMP_SIZE];
+    uint64_t passed;            /* Our floor when we asked for the page. */
+    struct gossip_vclock clock; /* What the peer had confirmed by then. */
+    /* True: we look for values that the peer shows although they were replaced. False: we look for
+     * values that we lack. */
+    bool corrects;
     bool must_repeat;
     bool reads_branches;
     bool is_over;
-    uint64_t copies_ms; /* Between two branches: when to stop waiting. Else 0. */
+    /* While we wait for one branch's copies before reading the next: when to give up; else 0. */
+    uint64_t copies_ms;
     struct pruned_branch branch;
     struct recount recount;
     struct floor_commit commit;
@@ -73,7 +81,9 @@ bool audit_is_needed(const struct gossip_node *node)
     return false;
 }
 
-/* A node that may lack values must not delete: it could not spare them. */
+/* Whether we check the peer's values for ones that were replaced, and delete those again. A node
+ * that may lack values itself must not do so: its delete could also remove a value that it does not
+ * know. */
 static bool corrects(const struct gossip_node *node, const struct peer *peer)
 {
     return node->keys != NULL && !node->has_left &&
@@ -85,7 +95,8 @@ bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
     return !coverage_is_limited(peer) && (corrects(node, peer) || audit_is_needed(node));
 }
 
-/* A receipt with our cuts says whether the floor of its sender has passed one of them. */
+/* The peer's receipt says whether it has pruned past a cut (RECEIPT_TAKES_VALUES). That is
+ * meaningful only once the peer knows the same cuts as we do, so until then we wait too. */
 bool audit_awaits_branch(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
@@ -125,7 +136,8 @@ static int ask(struct gossip_node *node, const struct query *query, uint64_t pau
     return gossip_vclock_copy(&audit->clock, &node->peers.items[audit->fetch.peer]->holdings.clock);
 }
 
-/* Whether we have compared in this state before: 1 or 0. */
+/* Returns 1 if we have compared values with peer before, and neither node has changed since; else
+ * 0. */
 static int was_compared(struct gossip_node *node, const struct peer *peer, const uint8_t *stamp)
 {
     struct writer last = {0};
@@ -141,7 +153,7 @@ static int was_compared(struct gossip_node *node, const struct peer *peer, const
     return error < 0 ? error : is_same;
 }
 
-/* NULL: nothing speaks against it. */
+/* Returns why we cannot compare values with peer now, or NULL if we can. */
 static const char *why_not_compare(const struct gossip_node *node, const struct peer *peer)
 {
     if (node->audits.present != NULL || floor_is_taking(&node->floor) ||
@@ -220,14 +232,16 @@ static int judge(struct gossip_node *node, const struct place *place)
     return audit->corrects ? FOUND_REVIVED : FOUND_MISSING;
 }
 
-/* Keeps our floor still until the next page is here. */
+/* Pauses our pruning until the next page can have arrived, because pruning would make that page
+ * useless. */
 static void hold_floor(struct gossip_node *node, uint64_t pause_ms)
 {
     prune_wait(node,
                pause_ms + 2 * peer_patience(node->peers.items[node->audits.present->fetch.peer]));
 }
 
-/* Returns 1 if that is done, or 0 if the value must be asked for again. */
+/* Writes a new delete for a replaced value that the peer still shows. Returns 1 if we can go on to
+ * the next value, or 0 if we must ask for this one again. */
 static int delete_again(struct gossip_node *node, const struct place *place, uint64_t *pause_ms)
 {
     struct audit *audit = node->audits.present;
@@ -246,7 +260,8 @@ static int delete_again(struct gossip_node *node, const struct place *place, uin
     return result < 0 ? result : 1;
 }
 
-/* Acts on a finding about a PAGE_VALUE. Returns 1 or 0, as delete_again(). */
+/* Verifies a value that the peer has sent, and stores it if we lack it, or deletes it again if it
+ * was replaced. Returns as delete_again() does. */
 static int mend(struct gossip_node *node, enum finding finding, const struct page_item *item,
                 uint64_t *pause_ms)
 {
@@ -271,8 +286,8 @@ static int mend(struct gossip_node *node, enum finding finding, const struct pag
     return result < 0 ? result : 1;
 }
 
-/* Reads the item after next->after, and moves that on. If we need the value itself, makes next the
- * query for it. */
+/* Handles the next item of a page, and advances next->after past it. If the item only names a value
+ * whose data we need, turns next into a query for that data instead. */
 static int read_item(struct gossip_node *node, const struct page_item *item, struct query *next,
                      uint64_t *pause_ms)
 {
@@ -340,7 +355,8 @@ static int end_part(struct gossip_node *node, struct audit *audit)
     return GOSSIP_OK;
 }
 
-/* The stamp is saved only after the copies, so that a crash loses none of them. */
+/* Goes on to our next pruned branch, or finishes the comparison. We save it as done only when the
+ * last branch's copies are written, so that after a crash the branch is read again. */
 static int begin_branch(struct gossip_node *node, struct audit *audit)
 {
     struct query query;
@@ -381,7 +397,8 @@ static int read_page(struct gossip_node *node, struct audit *audit)
         return error;
     if (!has_same_cuts(node, &page) || !has_our_floor(node, peer))
         return GOSSIP_ERR_FORGED;
-    /* Meanwhile we may have pruned an event that replaces one of these values. */
+    /* We have pruned since we asked for this page, perhaps an event that replaces one of its
+     * values. So we ask for the page again. */
     if (audit->fetch.query.kind == QUERY_VALUES &&
         audit->passed != marks_version(&node->floor.marks)) {
         next.kind = QUERY_VALUES;

@@ -17,7 +17,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/state/state.h"
 
-/* Whether values may be missing here. */
+/* Whether this node may lack values below its floor, as after it has taken a floor. */
 bool audit_is_needed(const struct gossip_node *node);
 
 /* Whether we compare values with this peer, for our sake or for its own. */

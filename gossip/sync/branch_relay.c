@@ -19,8 +19,9 @@ static enum gossip_verdict pass_on(struct gossip_node *node, uint32_t from, uint
 {
     uint32_t next = member == NO_PEER ? NO_PEER : route_next_hop(node, member);
 
+    /* We have no route, so we drop the message. The fork's owner will ask again. */
     if (next == NO_PEER || next == from || route.hops == 0)
-        return GOSSIP_DATAGRAM_NO_ROOM; /* The owner asks again. */
+        return GOSSIP_DATAGRAM_NO_ROOM;
     if (!flows_take_burst(node, ROUTE_SIZE + body.size))
         return GOSSIP_DATAGRAM_LIMITED;
     route.hops--;
@@ -40,7 +41,8 @@ enum gossip_verdict branch_relay_receive_ask(struct gossip_node *node, uint32_t 
         return GOSSIP_DATAGRAM_MALFORMED;
     body = rest_of(message);
     author = authors_get(&node->authors, route.author);
-    /* A branch stops growing only when its holder knows the cut. The owner asks again. */
+    /* Until a node knows the cut, it may still add events to its branch, and an answer would be
+     * incomplete. So we ignore the question, and the owner asks again later. */
     if (author == NULL || author->proof == NULL || author->stored.cut != route.seq)
         return GOSSIP_DATAGRAM_UNASKED;
     if (node->peers.items[peer]->has_left)
@@ -59,7 +61,8 @@ enum gossip_verdict branch_relay_receive_ask(struct gossip_node *node, uint32_t 
     return serve_branch(node, peer, &route, &pull.wants[0], ret_error);
 }
 
-/* The neighbour has only passed the bytes on, so a wrong seal is not its forgery. */
+/* Takes in a part of our branch from a distant holder. The neighbour has only forwarded it, so a
+ * bad seal must not count as that neighbour's forgery. */
 static enum gossip_verdict take_part(struct gossip_node *node, uint32_t holder, uint32_t author,
                                      struct wire_bytes body, int *ret_error)
 {

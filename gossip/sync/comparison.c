@@ -24,7 +24,7 @@ static bool is_within(const struct wire_list *list, const uint8_t *id)
            (list->last == NULL || memcmp(id, list->last, GOSSIP_ID_SIZE) <= 0);
 }
 
-/* Shows an author of which this node knows something that the peer does not. */
+/* Adds an author to our reply, because we have events or a cut of it that the peer lacks. */
 static void show_author(struct gossip_node *node, const uint8_t *exchange,
                         const struct author *author, struct comparison *comparison)
 {

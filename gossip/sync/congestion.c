@@ -4,21 +4,25 @@
 #include "gossip/format/ack.h"
 
 enum {
-    /* After congestion the window grows by 1/32 in a round; after three quiet ones, twice as fast.
-     * At first it doubles, up to WINDOW_LARGE. */
+    /* After congestion the window grows by only 1/32 a round. That rate doubles after each three
+     * rounds without congestion. A new window doubles each round, up to WINDOW_LARGE. */
     CAUTION_MOST = 3 * 5,
     WINDOW_LARGE = 256 << 10,
-    /* If the last of so many bytes takes an eighth longer than the first at most, the path carries
-     * eight times as many in a round trip. */
+    /* A burst of this size measures the path. If its last box takes at most an eighth longer than
+     * its first, the path can carry WINDOW_OPEN in one round trip. */
     TRAIN_BYTES = WINDOW_OPEN / 8,
-    /* A link that has carried the 400 bytes of an exchange in one round trip carries the first
-     * window in four seconds. */
+    /* Divided by the round trip, this bounds the first window. An exchange has proven that the link
+     * carries 400 bytes per round trip, and at that rate the window must pass in four seconds. */
     PROVEN_BYTE_MS = 400 * 4000,
-    QUEUE_MAX_MS = 100,       /* A longer queue is congestion (RFC 6817), */
-    QUEUE_LONG_MS = 1000,     /* also with room in the window if it is this long, */
-    QUEUE_SEEN_MS = 3,        /* and so is loss behind a queue this long, */
-    CROWDED_PART = 8,         /* and the loss of one part in 8 beyond chance, */
-    CROWDED_LEAST = 3 * 1000, /* if that is three parts. */
+    /* With a full window, this much delay in queues means congestion (RFC 6817). */
+    QUEUE_MAX_MS = 100,
+    QUEUE_LONG_MS = 1000, /* This much delay means congestion even if the window was not full. */
+    /* With a full window and some loss, even this much delay means congestion. */
+    QUEUE_SEEN_MS = 3,
+    /* Losing one byte in this many, on top of the random loss, means congestion. */
+    CROWDED_PART = 8,
+    /* But at least this many bytes must be lost, about three datagrams. */
+    CROWDED_LEAST = 3 * 1000,
     WHOLE = 1024,
     CHANCE_MOST = WHOLE / 2,
 };
@@ -36,7 +40,7 @@ void congestion_guess(struct congestion *congestion, uint64_t near_ms)
             least(most(WINDOW_FIRST, PROVEN_BYTE_MS / (near_ms + 1)), WINDOW_OPEN);
 }
 
-/* Whether parts overtake one another. Then the delay scatters by itself. */
+/* Whether the path has lately reordered datagrams. Round trips then vary even without a queue. */
 static bool is_mixed(const struct congestion *congestion)
 {
     return congestion->mixed_ms != 0 &&
@@ -48,10 +52,12 @@ static uint64_t queue_of(const struct congestion *congestion, const struct conge
 {
     uint64_t queue_ms = round->rtt_ms - congestion->base_ms;
 
-    /* A queue keeps acks coming. A pause as long as four of them is the peer's disk. */
+    /* Behind a network queue, acks arrive evenly. A pause in which four acks were due is more
+     * likely the peer waiting for its disk, so we do not count it as queueing. */
     if (least(round->pause_ms, round->rtt_ms) * round->acked > round->rtt_ms * 4 * ACK_BYTES)
         queue_ms -= least(queue_ms, round->pause_ms);
-    /* On a thin link the two parts that share an ack look like a queue. */
+    /* The peer acks two datagrams at once. On a slow link, the wait for the second one looks like a
+     * queue, but is none. */
     if (queue_ms * congestion->window < ACK_BYTES * round->rtt_ms)
         return 0;
     if (is_mixed(congestion))
@@ -59,8 +65,8 @@ static uint64_t queue_of(const struct congestion *congestion, const struct conge
     return queue_ms;
 }
 
-/* Learns how much is lost by chance: the loss that goes on after a cut, with no queue to explain
- * it. Returns whether this round has lost clearly more. */
+/* Updates the estimate of random loss: the loss that continues after we have reduced the window,
+ * with no queue to explain it. Returns whether this round has lost clearly more than that. */
 static bool judge_loss(struct congestion *congestion, const struct congestion_round *round,
                        uint64_t queue_ms)
 {
@@ -77,7 +83,8 @@ static bool judge_loss(struct congestion *congestion, const struct congestion_ro
     return round->lost >= expected + expected / 4 + most(CROWDED_LEAST, sent / CROWDED_PART);
 }
 
-/* Leaves what the path has carried in this round, less half the queue. */
+/* Reduces the window to what the path has delivered in this round, minus half of what waits in its
+ * queue. */
 static void cut(struct congestion *congestion, const struct congestion_round *round,
                 uint64_t queue_ms)
 {
@@ -93,7 +100,8 @@ static void cut(struct congestion *congestion, const struct congestion_round *ro
 static void grow(struct congestion *congestion, const struct congestion_round *round,
                  uint64_t queue_ms)
 {
-    /* Where parts overtake one another, a round ends before most of them are acked. */
+    /* If the path reorders datagrams, a round can end before most of them are acked. Growth is then
+     * limited by what was really acked. */
     uint64_t proven = is_mixed(congestion) ? 2 * round->acked : UINT64_MAX;
 
     if (queue_ms >= most(QUEUE_SEEN_MS, congestion->base_ms / 8))
@@ -118,7 +126,8 @@ void congestion_end_round(struct congestion *congestion, uint64_t sent)
     congestion->scatter_ms = most(round.peak_ms - round.rtt_ms, congestion->scatter_ms * 15 / 16);
     if (round.is_stale)
         return;
-    /* A delay that the least window does not end is not ours: another route, or a slow disk. */
+    /* If the delay persists with the smallest window, we do not cause it: the route has changed, or
+     * the peer's disk is slow. So it becomes the new base. */
     if (round.rtt_ms < congestion->base_ms || congestion->window == WINDOW_LEAST)
         congestion->base_ms = round.rtt_ms;
     queue_ms = queue_of(congestion, &round);
@@ -178,7 +187,7 @@ void congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint6
         congestion_end_round(congestion, sent);
 }
 
-/* A window in 4/5 of a round trip (RFC 9002, 7.7). */
+/* Spreads one window over 4/5 of a round trip (RFC 9002, 7.7). */
 uint64_t congestion_pace_us(const struct congestion *congestion, uint64_t bytes)
 {
     return bytes * congestion->rtt_ms * 800 / congestion->window;

@@ -12,30 +12,32 @@
 enum {
     WINDOW_LEAST = 4 * 1150,
     WINDOW_FIRST = 10 * 1150, /* RFC 9002, 7.2. */
-    WINDOW_OPEN = 64000,      /* The first one of a short path. */
+    WINDOW_OPEN = 64000,      /* The first window if the round trip is short. */
     WINDOW_MOST = 4 << 20,
 };
 
 struct congestion {
     uint64_t window;     /* Bytes that may be on their way. */
-    uint64_t burst;      /* So many go without pacing. */
+    uint64_t burst;      /* This many bytes may be sent at once, without pacing. */
     unsigned caution;    /* The greater, the more slowly the window grows. */
     uint64_t base_ms;    /* The round trip without a queue. */
-    uint64_t rtt_ms;     /* The shortest one of the last round. */
-    uint64_t peak_ms;    /* The longest ones lately. */
-    uint64_t scatter_ms; /* How much those of one round have differed lately. */
-    uint64_t chance;     /* Of 1,024 bytes, so many are lost whatever the window is. */
-    bool was_cut;        /* For loss, in the last round that counted. */
+    uint64_t rtt_ms;     /* The shortest round trip in the last round. */
+    uint64_t peak_ms;    /* The longest recent round trip. */
+    uint64_t scatter_ms; /* How much the round trips within one round have differed lately. */
+    /* The link's random loss, which no smaller window would avoid, in bytes per 1,024. */
+    uint64_t chance;
+    bool was_cut; /* The last round that we judged lost so much that we reduced the window. */
     bool was_doubted;
     struct congestion_round {
-        uint64_t counter;  /* The round ends with the ack of a later box. */
-        uint64_t rtt_ms;   /* The shortest. */
-        uint64_t peak_ms;  /* The longest. */
+        uint64_t counter; /* The round ends when a box with a greater counter than this is acked. */
+        uint64_t rtt_ms;  /* The shortest round trip in this round. */
+        uint64_t peak_ms; /* The longest round trip in this round. */
         uint64_t pause_ms; /* The longest time without an ack. */
         uint64_t acked;
         uint64_t lost;
         bool was_full;
-        bool is_stale; /* Its acks tell of the window before the last cut. */
+        /* Its boxes were sent before the window was last reduced, so we do not judge it. */
+        bool is_stale;
     } round;
     struct {
         uint64_t sent_ms;
@@ -43,7 +45,7 @@ struct congestion {
         uint64_t bytes;
     } train;           /* The acked boxes that were sent in one millisecond. */
     uint64_t greatest; /* The greatest counter that was acked. */
-    uint64_t mixed_ms; /* When a lesser one was last acked after it; 0: never. */
+    uint64_t mixed_ms; /* When we last saw boxes arrive out of order; 0: never. */
     uint64_t acked_ms; /* When the last ack came. */
 };
 
@@ -61,8 +63,8 @@ void congestion_note_rtt(struct congestion *congestion, uint64_t rtt_ms);
 void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint64_t bytes,
                            uint64_t sent_ms, uint64_t now_ms);
 
-/* Whether a box of this age is lost, if a later one has arrived. Else it may have been overtaken.
- */
+/* A box is not acked, although a later one is. Returns whether it is old enough to count as lost,
+ * rather than as reordered. */
 bool congestion_is_late(const struct congestion *congestion, uint64_t age_ms);
 
 /* Call this after the boxes of an ack are noted. It may end the round. */

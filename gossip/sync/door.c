@@ -34,7 +34,8 @@ enum gossip_verdict door_open(struct gossip_node *node, enum datagram_kind kind,
     return verdict;
 }
 
-/* Among the entries with a secret, the one that has so many newer ones; counts round. */
+/* Returns the newest entry that has a secret, after skipping `newer` such entries. Wraps round
+ * after the oldest. */
 static const struct keyring_entry *with_secret(const struct keyring *keyring, size_t newer)
 {
     for (size_t i = keyring->count - 1;; i = (i == 0 ? keyring->count : i) - 1) {
@@ -60,7 +61,8 @@ static const struct keyring_entry *newest_released(const struct gossip_node *nod
     return NULL;
 }
 
-/* While we withhold a secret, members cannot get it from us. So the one before stays current. */
+/* We withhold a new secret until we have the evictions that came before it (records_first.h).
+ * Members cannot get it from us meanwhile, so we go on accepting the previous one. */
 bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry)
 {
     const struct keyring_entry *newest = newest_released(node);
@@ -111,8 +113,8 @@ static bool takes_part(const struct gossip_node *node, uint32_t peer)
     return peer != NO_PEER && holdings_takes_part(node->peers.items[peer]);
 }
 
-/* Whether a replaced key has signed the certificate or its issuer's, and no member has shown us
- * that one. */
+/* Whether the certificate rests on a replaced cluster key, and is not among our records. A thief of
+ * the old key could have made it. */
 static bool is_outdated(const struct gossip_node *node, const struct certificate *certificate,
                         const struct wire_hello *message)
 {
@@ -126,14 +128,16 @@ static bool is_outdated(const struct gossip_node *node, const struct certificate
     return root.generation < current && records_find(&node->records, root.id) == NULL;
 }
 
-/* A removal makes no certificate void, so the removed key could go on admitting. */
+/* Whether a removed member has issued this certificate, and it is new to us. A removal leaves that
+ * member's certificates valid, so without this check its key could admit new nodes for ever. */
 static bool is_by_removed(const struct gossip_node *node, const struct certificate *certificate)
 {
     return certificate->has_issuer && records_find(&node->records, certificate->id) == NULL &&
            standing_is_named(node, certificate->issuer);
 }
 
-/* Whether some key of the cluster, or a member that one has admitted, has signed it. */
+/* Whether the certificate is signed by any key that the cluster has had, or by a member that such a
+ * key has admitted. */
 static bool is_genuine(const struct gossip_node *node, const struct certificate *certificate,
                        const struct wire_hello *message)
 {
@@ -198,7 +202,8 @@ enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_en
         is_by_removed(node, certificate)) {
         if (known == NO_PEER)
             return refuse(node, certificate, message, address, ret_error);
-        /* A member that is out must get as far as to learn that. */
+        /* We also accept the greeting of an evicted member, so that we can tell it that it is
+         * out. */
         return is_current || takes_part(node, known) || node->peers.items[known]->end != NULL
                    ? GOSSIP_DATAGRAM_ACCEPTED
                    : GOSSIP_DATAGRAM_REFUSED;
@@ -206,7 +211,8 @@ enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_en
     verdict = members_admit(node, message->certificate, message->issuer, ret_peer, ret_error);
     if (known == NO_PEER && verdict == GOSSIP_DATAGRAM_ACCEPTED && *ret_error >= 0)
         *ret_error = spread_record(node, *ret_peer, certificate->id, true);
-    /* A member may show the certificate of a key that we have yet to learn from it. */
+    /* A known member may show a certificate from a new cluster key that we cannot verify yet. We
+     * let it in, because we can learn that key from it. */
     return known != NO_PEER && certificate->generation > 0 && *ret_error >= 0
                ? GOSSIP_DATAGRAM_ACCEPTED
                : verdict;
@@ -222,8 +228,8 @@ static bool descends_from(const struct keyring *keyring, const struct keyring_en
     return entry != NULL;
 }
 
-/* The first renewal on the way to our newest released secret that a holder of entry may lack and
- * can verify; NULL: we do not know it yet. */
+/* A peer knows the cluster key of entry. Finds the next renewal that leads it towards our newest
+ * released secret; NULL if we do not have that renewal. */
 static const struct keyring_entry *find_next(const struct gossip_node *node,
                                              const struct keyring_entry *entry)
 {
@@ -265,8 +271,9 @@ int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_en
                                              : send_update(node, peer, next, address, nonce);
 }
 
-/* Its hello does not show which renewals it has. So chance decides which one it gets, and one hello
- * in four gets the welcome. It says hello again after each that it takes. */
+/* The hello of the evicted node does not show which renewals it has already. So we send a random
+ * one, and answer one hello in four with a normal welcome. The node says hello again after each
+ * renewal that it takes. */
 int door_update_former(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
                        const struct gossip_address *address, const uint8_t *nonce)
 {
@@ -284,8 +291,9 @@ int door_update_former(struct gossip_node *node, uint32_t peer, const struct key
     return send_update(node, peer, next, address, nonce) < 0 ? GOSSIP_ERR_NOMEM : 1;
 }
 
-/* Anybody may bring what our current key has signed. Whoever has a replaced key can sign a rival,
- * so that must come from a member. */
+/* Whether to accept a renewal from sender. Anybody may bring a successor of our current key. But
+ * the thief of an old key could sign a rival to an earlier renewal, so only a member may bring such
+ * a one. */
 static bool may_update(const struct gossip_node *node, const struct renewal *renewal,
                        const uint8_t *sender)
 {
@@ -336,7 +344,8 @@ int door_review(struct gossip_node *node, uint32_t number)
         peer->renewals_known = (uint32_t)node->keyring.count;
         peer->renewals_since_ms = node->now_ms;
     }
-    /* A restore may have lost a secret for good. So the pause grows with the wait. */
+    /* After a restore, no member may have the secret any more. So the longer we have asked in vain,
+     * the less often we ask. */
     pause_ms = most(node->options.period_ms,
                     least((node->now_ms - peer->renewals_since_ms) / 4, ASK_PAUSE_MAX_MS));
     if (wanted == 0 || node->space.is_read_only || peer->state != GOSSIP_PEER_ALIVE ||

@@ -20,11 +20,13 @@ const struct keyring_entry *door_newest(const struct gossip_node *node);
 /* Whether the node knows no secret of a later generation, apart from withheld ones. */
 bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry);
 
-/* The entry whose secret a hello bears, after so many without an answer. */
+/* Chooses the cluster secret for the next hello to an address that has left so many hellos
+ * unanswered. */
 const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned tries);
 
-/* The entry that has signed the node's newest certificate among those that a holder of entry can
- * verify. Sets that certificate in message, and its issuer's. */
+/* Puts into message the newest of our certificates that a peer which knows only the cluster key of
+ * entry can verify, and its issuer's certificate. Returns the cluster key behind that
+ * certificate. */
 const struct keyring_entry *door_show(const struct gossip_node *node,
                                       const struct keyring_entry *entry,
                                       struct wire_hello *message);
@@ -38,12 +40,14 @@ enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_en
                                const struct gossip_address *address, uint32_t *ret_peer,
                                int *ret_error);
 
-/* A node that is out cannot check our welcome if a key that it does not know has certified us. So
- * this may answer its hello with a renewal, without the secret. Returns 1 if it has, 0 or NOMEM. */
+/* An evicted node says hello. If our certificate comes from a newer cluster key than it knows, it
+ * cannot verify our welcome, and never learns that it is out. So this may send it a renewal
+ * instead, without the secret. Returns 1 if it has, 0 if not, or NOMEM. */
 int door_update_former(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
                        const struct gossip_address *address, const uint8_t *nonce);
 
-/* Answers a member's hello that bore entry's replaced secret: with the next renewal. NOMEM. */
+/* A member has said hello with entry's secret, which has been replaced. Sends it the next renewal.
+ * NOMEM. */
 int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
                 const struct gossip_address *address, const uint8_t *nonce);
 

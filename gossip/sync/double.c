@@ -6,8 +6,9 @@
 #include "gossip/sync/greet.h"
 
 enum {
-    /* For this long after its start a node does not answer the first hello of a double. The double
-     * may be in use and of the first version, which stops at any welcome from us. */
+    /* For this long after its start, a node ignores the first hello of a double (a process with our
+     * key). The double may be the one in use and run 0.1.0, which would stop at any welcome from
+     * us. */
     YOUNG_PERIODS = 5,
     /* A copy that has run for this long counts as in use, even if it has written nothing. */
     SETTLED_MS = 600000,
@@ -19,7 +20,7 @@ enum {
 
 /* From the weakest claim to the strongest. */
 enum standing {
-    STANDS_AS_COPY = 1, /* There is evidence, and no new epoch has opened since. */
+    STANDS_AS_COPY = 1, /* The store shows signs of a restore, and no new epoch has opened since. */
     STANDS_NEW,         /* The node still asks whether it may write. */
     STANDS_IN_USE,
 };
@@ -88,8 +89,8 @@ static bool is_outdone(const struct gossip_node *node, const struct wire_hello *
 {
     if (welcome->counter != 0)
         return welcome->counter > node->doubling.claim;
-    /* The first version makes no claim. If it counts more boots than we do, it started later, from
-     * a copy of our files. */
+    /* Version 0.1.0 makes no claim. If it counts more boots than we do, it started later, from a
+     * copy of our files. */
     return standing_of(node) != STANDS_IN_USE ||
            (is_young(node) && welcome->boot_count <= node->boot.count);
 }

@@ -12,32 +12,42 @@
 #include "gossip/sync/serve.h"
 
 enum {
-    /* The peer holds all that follows a lost part. Each run counts as at least its share. */
+    /* The peer must keep in memory all that arrives after a lost part. So we send at most SPAN_MAX
+     * bytes past such a part. The peer also limits the number of runs, so each run counts as at
+     * least RUN_SPAN. */
     RUN_SPAN = GOSSIP_RUNS_BYTES / GOSSIP_RUNS_HELD,
     SPAN_MAX = GOSSIP_RUNS_BYTES / 4 * 3,
-    ACK_BYTES_MOST = 16 * 1150, /* So many bytes are acked before their batch ends. */
-    CHUNKS_BYTES = 512 << 10,   /* More than a peer asks for at once. */
+    /* After receiving this much we ack at once, without waiting for the end of the batch. */
+    ACK_BYTES_MOST = 16 * 1150,
+    /* The limit for waiting chunks of pages. An honest peer asks for less at once. */
+    CHUNKS_BYTES = 512 << 10,
     ACK_BYTES_PUSHED = 4 * ACK_BYTES,
     EAGER_MS = 30000,
-    FAST_MS = 25, /* With a shorter round trip, the first window holds many acks of pushes. */
+    /* With a round trip below this, the sender's window is large, so we can ack its pushes less
+     * often. */
+    FAST_MS = 25,
     BUSY_PERIODS = 30,
     INVITATIONS_MAX = 6,
     PROBES_MAX = 12,
-    PROBES_HEARD_MAX = 3, /* While the peer answers them, the pauses grow no further. */
+    /* The pause between probes grows with their count. While the peer answers them, the count stops
+     * here. */
+    PROBES_HEARD_MAX = 3,
     ROOM_PAUSE_MS = 4,
-    JITTER_MS = 50, /* Few samples show too short a peak. */
+    /* Added to the longest round trip that we have measured, since a few samples underestimate
+     * it. */
+    JITTER_MS = 50,
 };
 
 struct packet {
     struct packet *next;
     enum message_kind kind;
     uint64_t request; /* Not 0: it is part of the flow's answer, and is repeated if it is lost. */
-    uint64_t place;   /* Of a part in that answer; the name of a chunk. */
-    uint64_t first;   /* Counters of its boxes. */
+    uint64_t place;   /* For a part, its position in the answer. For a chunk of a page, its name. */
+    uint64_t first;   /* The counters of the first and last box that carried it. */
     uint64_t last;
     uint64_t sent_ms;
-    size_t bytes; /* As a datagram. */
-    size_t size;  /* Of message; 0: it is not needed any more. */
+    size_t bytes; /* Its size as a datagram. */
+    size_t size;  /* The size of message; 0 if we kept no copy because it will not be sent again. */
     uint8_t message[];
 };
 
@@ -92,7 +102,7 @@ static bool is_answer(const struct packet *packet)
     return packet->request != 0;
 }
 
-/* With NULL, drops all. */
+/* Frees the packets of list for which is_dropped is true; all of them if is_dropped is NULL. */
 static void drop(struct gossip_node *node, struct packets *list,
                  bool (*is_dropped)(const struct packet *packet))
 {
@@ -200,7 +210,8 @@ static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)
     uint8_t message[ACK_SIZE_MAX];
     uint64_t span = ACK_BITS_LEAST;
 
-    /* A part that was overtaken by many stands in two acks, in case one is lost. */
+    /* The ack reaches back to the oldest part since the last ack but one. So even a very late part
+     * is named in two acks, in case one of them is lost. */
     for (size_t i = 0; i < 2; i++) {
         if (flow->oldest[i] != 0)
             span = most(span, ack.greatest - flow->oldest[i] + 1);
@@ -261,7 +272,8 @@ static bool has_arrived(const struct ack *ack, const struct packet *packet)
     return true;
 }
 
-/* Takes the packets out of the network that have arrived or are lost. */
+/* Applies an ack to the packets in flight: frees those that have arrived, and queues lost parts of
+ * an answer to be sent again. */
 static void settle(struct gossip_node *node, struct flow *flow, const struct ack *ack)
 {
     struct congestion *congestion = &flow->congestion;
@@ -274,7 +286,8 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
 
         next = packet->next;
         if (has_arrived(ack, packet)) {
-            /* A push may have waited long for company. */
+            /* The peer delays the ack of a push until more data has come. So we measure the round
+             * trip only with packets that were acked promptly. */
             if (packet->last == ack->greatest || (!is_push(packet) && !was_probed))
                 congestion_note_rtt(congestion, age_ms);
             congestion_note_acked(congestion, packet->last, packet->bytes, packet->sent_ms,
@@ -287,7 +300,8 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
                    age_ms < (is_push(packet) ? peer_patience(flow->peer)
                                              : least(2 * flow->peer->rtt_ms,
                                                      congestion->peak_ms + JITTER_MS))) {
-            /* Only the fastest pushes are timed, and none is repeated: so they get more time. */
+            /* The packet may still arrive. Pushes get longer, because we measure only the fastest
+             * of them, and would not send them again anyway. */
             before = packet;
         } else {
             congestion->round.lost += packet->bytes;
@@ -299,8 +313,9 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
     }
 }
 
-/* The pull, or an empty answer, was lost. While pushes arrive, the peer would wait long for an
- * answer behind them. One ack alone may have overtaken the pull. */
+/* The peer's acks say that it waits for a pull that we are not answering, so the pull or our empty
+ * answer was lost. We send an empty answer to end its wait. We do so at the second such ack,
+ * because the first may just have overtaken the pull. */
 static int end_idle_pull(struct gossip_node *node, struct flow *flow, uint64_t request)
 {
     bool is_idle =
@@ -337,7 +352,8 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
     }
     path_note_ack(&peer->path, &ack, peer_patience(peer), node->now_ms);
     settle(node, flow, &ack);
-    /* The peer hears our questions, but no part. */
+    /* The peer answers our small probes, but acks no data. The path may be dropping large
+     * datagrams. */
     if (flow->probes >= 2) {
         path_doubt(&peer->path);
         congestion_doubt(&flow->congestion);
@@ -348,8 +364,8 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-/* The answer to an exchange shows that what went before has left the network. That is all that
- * older nodes tell, and it settles pushes that were too few for an ack. */
+/* The peer has answered our exchange, so what we sent before it is no longer in flight. This serves
+ * as an ack from versions that send none, and for pushes that were too small to be acked. */
 static void note_answer(struct gossip_node *node, struct flow *flow)
 {
     const struct peer *peer = flow->peer;
@@ -370,8 +386,9 @@ static void note_answer(struct gossip_node *node, struct flow *flow)
 
 int flow_note_digest(struct gossip_node *node, struct peer *peer, bool opens, bool answers_last)
 {
+    /* The peer takes our answer to its exchange as the ack of its pushes. */
     if (opens && peer->flow != NULL && !peer->pull.open)
-        peer->flow->unacked = 0; /* Our answer settles its pushes. */
+        peer->flow->unacked = 0;
     if (answers_last && peer->flow != NULL)
         congestion_guess(&peer->flow->congestion, peer->near_ms);
     if (answers_last && peer->flow != NULL && peer->flow->flying.first != NULL)
@@ -411,7 +428,8 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
     return error;
 }
 
-/* For a message that is not repeated. A full window of these is enough to hold back others. */
+/* Sends a message that is never repeated. We track such packets only until they fill the window,
+ * which is enough to hold back further ones. */
 static int send_once(struct gossip_node *node, struct flow *flow, const struct packet *model,
                      struct wire_bytes message)
 {
@@ -440,13 +458,15 @@ static int add(struct gossip_node *node, struct flow *flow, const struct packet 
 {
     struct packet *packet;
 
-    /* Only a sender that keeps no pace, as those of 0.2.0, can fill the memory of a deaf node. */
+    /* This exhibit of the museum needs a sender that floods its peer, so it skips the pacing, as
+     * 0.2.0 did. */
     if (MUSEUM(UNBOUNDED_HOLD) && is_push(model))
         return send_once(node, flow, model, message);
     if (!is_answer(model) && flow->waiting.first == NULL && flow->lost.first == NULL &&
         flow->flying.bytes < flow->congestion.window && next_due(node, flow) <= node->now_ms)
         return send_once(node, flow, model, message);
-    /* The peer asks for what is left out. */
+    /* There is no memory to queue the message. Send it now if the rate allows, or drop it: the peer
+     * will ask for what it lacks. */
     if (!is_answer(model) && !flows_have_room(node))
         return flows_may_send(node) ? send_once(node, flow, model, message) : GOSSIP_OK;
     packet = make_packet(node, model, message.data, message.size);
@@ -510,7 +530,7 @@ int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t requ
     end_answer(node, flow);
     if (request == 0)
         return GOSSIP_OK;
-    /* The peer asks for their events itself. */
+    /* Drop the pushes that wait. The peer is pulling, and gets their events that way. */
     flow->is_behind = flow->is_behind || flow->pushes > 0;
     drop(node, &flow->waiting, is_push);
     flow->pushes = 0;
@@ -518,7 +538,8 @@ int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t requ
     flow->pull_counter = node->step.box_counter;
     flow->index = 0;
     peer->acks = true;
-    return is_first ? send_ack(node, flow, false) : GOSSIP_OK; /* It learns that we repeat. */
+    /* Our first ack tells the peer that this version repeats lost parts. */
+    return is_first ? send_ack(node, flow, false) : GOSSIP_OK;
 }
 
 bool flow_admit_push(struct gossip_node *node, struct peer *peer)
@@ -562,7 +583,8 @@ uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer
 
     if (gets || !sends)
         return gets ? until_ms : 0;
-    /* Pushes put off probes, so these alone do not show that the peer is gone. */
+    /* Each push postpones the next probe, so probes alone might never show that the peer is dead.
+     * So we also need to have heard from it lately. */
     return least(until_ms, peer->presence.heard_ms + node->options.period_ms +
                                2 * peer->flow->congestion.peak_ms);
 }
@@ -679,7 +701,8 @@ int flows_time(struct gossip_node *node)
             error = pump(node, flow, &due_ms);
         first_ms = least(first_ms, due_ms);
         flow->is_listed = false;
-        /* A flow that has used the limited rate comes last next time. */
+        /* For fairness under options.rate_max, a flow that has just sent goes to the end of the
+         * list. */
         if (due_ms != UINT64_MAX)
             enlist(flows->rate_us == rate_us ? flows : &served, flow);
     }

@@ -11,8 +11,8 @@
 #include "gossip/state/state.h"
 #include "gossip/sync/congestion.h"
 
-/* A pull for so many events says that its sender acks. Older nodes read it as the greatest
- * window. */
+/* A node signals that it sends acks by asking for exactly this many events in a pull. Older nodes
+ * just read the number as the largest window. */
 enum { FLOW_PULL_EVENTS = GOSSIP_WINDOW_EVENTS + 1 };
 
 struct packets {
@@ -21,42 +21,46 @@ struct packets {
     size_t bytes; /* As datagrams. */
 };
 
-/* A flow with work is listed. open and pushes fit the lists, and only an answer has open parts. */
+/* What is being sent to one peer. A flow with work is in the node's list of flows. The counts open
+ * and pushes match the packets in the three lists, and open is 0 unless an answer is being sent. */
 struct flow {
     struct peer *peer;
     struct flow *next; /* In the list of flows with work. */
     bool is_listed;
 
     struct packets waiting;
-    struct packets lost;   /* They go before those that wait. */
-    struct packets flying; /* Ascending by counter. */
+    struct packets lost;   /* Parts to send again. They go before the waiting ones. */
+    struct packets flying; /* Sent and not yet acked, ascending by box counter. */
     size_t pushes;         /* Bytes of waiting that are pushes. */
     struct congestion congestion;
-    uint64_t send_us;          /* When the pace allows the next part. */
-    uint64_t stirred_ms;       /* When a part or probe was last sent, or a part acked. */
-    unsigned probes;           /* Since a part was last acked. */
-    unsigned invitations;      /* Requests for an ack, to a peer that has sent none. */
-    uint64_t exchange_counter; /* Of the box with which our last exchange began. */
+    uint64_t send_us;     /* When the pace allows the next part. */
+    uint64_t stirred_ms;  /* When a part or probe was last sent, or a part acked. */
+    unsigned probes;      /* Requests for an ack that we have sent since a part was last acked. */
+    unsigned invitations; /* Requests for an ack, to a peer that has sent none. */
+    uint64_t exchange_counter; /* The counter of the box with which our last exchange began. */
     bool is_behind;            /* A push was left out. */
-    uint64_t hold_ms;          /* Then no pushes follow until it pulls, or until this time. */
+    uint64_t hold_ms; /* After that we push nothing until the peer pulls, or until this time. */
 
     /* The answer that is being sent; serve.c makes its windows. */
-    uint64_t request;      /* 0: none. */
-    uint64_t pull_counter; /* Of the box that brought the pull. */
-    uint32_t index;        /* Of the next part. */
+    uint64_t request;      /* The id of the pull that we answer; 0: none. */
+    uint64_t pull_counter; /* The counter of the box that brought the pull. */
+    uint32_t index;        /* The number of the next part. */
     size_t open;           /* Parts that are not acked. */
-    uint64_t place;        /* Of the next part: see SPAN_MAX. */
+    uint64_t place;        /* How far into the answer the next part lies, in bytes: see SPAN_MAX. */
     struct flow_want {
         uint8_t author[GOSSIP_ID_SIZE];
         uint64_t first;
         uint64_t last;
     } rest[GOSSIP_WANTS_MAX]; /* What further windows will bring. */
     size_t rest_count;
-    uint64_t idle_request; /* The last ack named this pull, and nothing was on its way for it. */
+    /* The pull that the peer's last ack said it waits for, although we were not answering it; or
+     * 0. */
+    uint64_t idle_request;
 
-    /* The other direction. */
+    /* What we have received from the peer, and must ack. */
     size_t unacked;
-    uint64_t oldest[2]; /* The least counter of a part since the last ack, and before it. */
+    /* The least box counter of a part since our last ack, and the same for the ack before. */
+    uint64_t oldest[2];
     bool must_ack;
     uint64_t asked_ms; /* When the peer last asked for an ack. */
 };
@@ -77,7 +81,8 @@ void flows_clear(struct gossip_node *node);
 bool flows_have_room(const struct gossip_node *node);
 bool flows_may_send(const struct gossip_node *node);
 
-/* Counts a message outside the flows to that rate. Returns false if the rate has no room for it. */
+/* Charges a message that bypasses the flows to options.rate_max. Returns false if it would exceed
+ * that rate. */
 bool flows_take_burst(struct gossip_node *node, size_t size);
 
 /* Ends the answer that is being sent to peer, if there is one. With a request other than 0, another
@@ -93,11 +98,12 @@ int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request,
 int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
                    struct wire_bytes message);
 
-/* Whether to push to peer. If not, it will learn of the events by an exchange. */
+/* Returns whether a push to peer may go now. If not, drops the pushes that wait for it, and the
+ * peer learns of the events by an exchange. */
 bool flow_admit_push(struct gossip_node *node, struct peer *peer);
 
-/* How many bytes one push may have because the link is short and is not known to lose any; else 0.
- * Lost pushes are not repeated. */
+/* Lost pushes are not repeated, so large ones pay only on a fast link without known loss. Returns
+ * how many bytes one push may have on such a link, and 0 on any other. */
 uint64_t flow_push_room(const struct peer *peer);
 
 /* Until when exchanges that only check on peer can wait, because an answer is flowing. */

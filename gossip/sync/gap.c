@@ -25,31 +25,34 @@
 
 enum {
     PACKED_SHARE = 64,
-    /* For so many periods, other peers may bring the events. */
+    /* After a gap opens we wait this long before taking a floor, since another peer may bring the
+     * events. */
     GRACE_PERIODS = 3,
     /* The same, if some peer may still have the events. */
     LONG_GRACE_PERIODS = 8,
     RETRY_PERIODS_MAX = 300,
-    /* Then another giver has its turn. Each attempt that runs out of time doubles the time for that
-     * giver, so a floor of any size arrives in the end. */
+    /* The time limit for taking a floor, after which we try another peer. Each timeout doubles the
+     * limit for that peer, so a floor of any size arrives in the end. */
     TAKE_MS = 15 * 60 * 1000,
-    /* After a page of an author that has used up its budget. */
+    /* The pause before the next page, if the last one has used up a member's budget. */
     BUDGET_PAUSE_MS = 1000,
 };
 
-/* The floor's stage follows take, which is accepted only for a reason. Pages are being fetched from
- * the beginning of a take until all values are here, and at no other time. */
+/* Our attempt to take the floor of a peer, the "giver". gap_check() asserts that node->floor.stage
+ * matches the state of take, that no floor is accepted without a reason, and that pages are fetched
+ * exactly until all values are here. */
 struct gap {
     uint64_t due_ms;   /* When to look for a peer whose floor to take; UINT64_MAX: never. */
     struct take *take; /* NULL: none is being taken. */
     uint64_t end_ms;   /* When its last page must be here. */
     struct fetch fetch;
     enum {
-        SCREEN_FIRST,    /* No page of authors has come. */
-        SCREEN_SKIPPING, /* None has shown yet that we may take this floor, and none was kept. */
-        SCREEN_PASSED,   /* One has. */
+        SCREEN_FIRST, /* No page of authors has come. */
+        /* No page so far gives us a reason to take this floor, so we have dropped them. */
+        SCREEN_SKIPPING,
+        SCREEN_PASSED, /* A page has given us a reason. */
     } screen;
-    enum floor_reason reason; /* Why we may. */
+    enum floor_reason reason; /* Why we may take this floor. */
     bool has_version;
     uint8_t version[PAGE_VERSION_SIZE];
     struct roster roster; /* Empty unless the giver packs its items. */
@@ -138,7 +141,8 @@ static bool have_all_pruned(const struct gossip_node *node)
     return true;
 }
 
-/* Why members may not know what this store lacks: an enum floor_reason, or an error. */
+/* Members keep the events that they know we lack. Returns why they may have been wrong about this
+ * store, and so have pruned in good faith: an enum floor_reason, or an error. */
 static int why_unknown(struct gossip_node *node)
 {
     uint64_t began_ms;
@@ -156,8 +160,9 @@ static int why_unknown(struct gossip_node *node)
     return began_ms + node->options.absent_ms / 2 > node->wall_ms ? REASON_IS_YOUNG : REASON_NONE;
 }
 
-/* Why we may skip any events with the floor of giver. A member that we have been in step with knows
- * what we have, and keeps the rest for us. */
+/* Returns a reason that lets us skip pruned events of any author by taking giver's floor. unknown
+ * is the result of why_unknown(). It is no excuse for a giver that we have been in step with, since
+ * that giver knew what we lack. */
 static enum floor_reason why_skip_any(const struct gossip_node *node, const struct peer *giver,
                                       const struct take *take, enum floor_reason unknown)
 {
@@ -176,7 +181,8 @@ static enum floor_reason why_skip_any(const struct gossip_node *node, const stru
     return giver->holdings.gap.is_trusted ? REASON_BY_ORDER : REASON_NONE;
 }
 
-/* Why we may skip the events of one key. The giver may have its floor from that member. */
+/* Returns a reason that lets us skip the pruned events of one member's key. The giver may never
+ * have had these events, if it took its own floor from that member. */
 static enum floor_reason why_skip_key(const struct gossip_node *node, const struct peer *giver,
                                       const uint8_t *key, enum floor_reason unknown)
 {
@@ -211,7 +217,8 @@ static int why_take(struct gossip_node *node, const struct peer *giver, const st
         if (reason != REASON_NONE)
             return (int)reason;
     }
-    /* Our own seal on another chain shows that this store was set back. */
+    /* If the floor has our own signature on a chain that differs from ours, this store was set
+     * back. */
     result = take_has_other_branch(node, take);
     return result > 0 ? REASON_OTHER_BRANCH : result;
 }
@@ -284,13 +291,14 @@ static int begin(struct gossip_node *node)
         if (state == GOSSIP_GAP_NONE || state == GOSSIP_GAP_UNABLE)
             continue;
         gap->due_ms = node->now_ms + node->options.period_ms;
-        /* No check of prefixes would notice a value that it leaves out. */
+        /* A limited member could leave others' values out of its floor, and we could not detect
+         * that. So we take its floor only if the user says so. */
         if (coverage_is_limited(peer) && !peer->holdings.gap.is_trusted && !MUSEUM(ANY_FLOOR)) {
             if (peer->holdings.gap.since_ms + node_periods(node, PROOF_PERIODS) <= node->now_ms)
                 peer->holdings.gap.state = GOSSIP_GAP_IGNORED;
             continue;
         }
-        receipts_need(node); /* They tell who is an observer. */
+        receipts_need(node); /* Receipts tell have_all_pruned() which peers keep no events. */
         if (node->now_ms < most(peer->holdings.gap.due_ms, peer->holdings.gap.since_ms + grace_ms))
             continue;
         if (chosen == NULL || peer->holdings.gap.due_ms < chosen->holdings.gap.due_ms)
@@ -304,11 +312,13 @@ static int begin(struct gossip_node *node)
     node->floor.giver = chosen;
     fetch_start(node, chosen->number, &gap->fetch);
     fetch_authors(node, gap);
-    /* Its flags say how it gives the floor, and whether a limit has forced that. */
+    /* The giver's receipt says which kinds of pages it serves, and whether its size limit forced it
+     * to prune. */
     return receipts_ask(node, chosen->number) < 0 ? GOSSIP_ERR_NOMEM : take_begin(&gap->take);
 }
 
-/* Returns as why_take(). */
+/* Notes whether the giver was forced to prune, and returns why we may take its floor, as why_take()
+ * does. */
 static int judge_floor(struct gossip_node *node, struct gap *gap)
 {
     const struct peer *peer = node->peers.items[gap->fetch.peer];
@@ -317,8 +327,8 @@ static int judge_floor(struct gossip_node *node, struct gap *gap)
     return why_take(node, peer, gap->take);
 }
 
-/* Keeps no page of authors until one shows that we may take the floor. Returns 1 if we must then
- * begin again with the first page. */
+/* So that a peer cannot fill our memory with a floor that we may not take, we drop its pages of
+ * authors until one gives us a reason. Returns 1 if we must then fetch the dropped pages again. */
 static int screen_authors(struct gossip_node *node, struct gap *gap)
 {
     bool has_skipped = gap->screen == SCREEN_SKIPPING;
@@ -341,14 +351,16 @@ static int accept_floor(struct gossip_node *node, struct gap *gap)
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_PERMISSION;
     gap->reason = (enum floor_reason)result;
-    /* No other member takes it from a limited giver, so they must take it from us. */
+    /* Other members refuse the floor of a limited giver. We mark ours as forced, so that they may
+     * take it from us. */
     gap->take->is_forced |= coverage_is_limited(node->peers.items[gap->fetch.peer]);
     result = take_admit(node, gap->take, gap->fetch.peer);
     if (result < 0)
         return result;
     audit_clear(node);
     result = take_accept(node, gap->take);
-    /* Our neighbours count on us for our own events, and these we can no longer give. */
+    /* The floor skips events of our own, which we therefore cannot serve to our neighbours. We mark
+     * it as forced, so that they may take it too. */
     gap->take->is_forced |= gap->take->own.count > 0 && !gap->take->has_other_branch;
     return result <= 0 ? result : epoch_note_evidence(node, GOSSIP_EVIDENCE_EVENTS);
 }
@@ -366,8 +378,9 @@ static bool read_version(struct gap *gap, struct reader *page)
     return memcmp(gap->version, item.bytes, item.size) == 0;
 }
 
-/* This node has left, and its store was set back since. Only its own seal can prove that. Returns
- * NOT_FOUND if the item does, because no floor will follow. */
+/* This node may have left the cluster, and forgotten that through a restore. The peer then sends
+ * our own signed leave event instead of a floor. If the item is that event, notes the departure and
+ * returns NOT_FOUND. */
 static int read_departure(struct gossip_node *node, const struct page_item *item)
 {
     struct page_author shown;
@@ -435,7 +448,8 @@ static int read_page(struct gossip_node *node, struct gap *gap)
         size -= item.size;
         result = roster_unpack(&gap->roster, &item, &unpacked);
         size += item.size;
-        /* An honest giver stops at PAGE_MAX, and one more plain page. */
+        /* Packed items can unpack to a huge size. An honest giver stays below this bound, so a
+         * larger page is an attack. */
         if (result >= 0)
             result = size > 3 * (size_t)PAGE_MAX || item.kind == PAGE_NEXT
                          ? GOSSIP_ERR_FORGED
@@ -444,7 +458,8 @@ static int read_page(struct gossip_node *node, struct gap *gap)
             pause_ms = BUDGET_PAUSE_MS * (1 + size / PAGE_ENOUGH);
     }
     free(unpacked.data);
-    /* With too many links for the memory, each value brings its own. */
+    /* The shared hash links that prove the values do not fit into memory. Ask instead for values
+     * that each carry their own proof. */
     if (result == GOSSIP_ERR_LIMIT && kind == QUERY_LINKS) {
         taken_links_clear(&gap->take->links);
         fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_KEPT}, 0);
@@ -457,7 +472,8 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     /* Only the last page of a kind is short, so a peer cannot hold us up with empty ones. */
     if (next.kind == kind ? size < PAGE_ENOUGH : next.kind != kind_after(kind))
         return GOSSIP_ERR_FORGED;
-    /* A floor that we need stays packed, and costs only the work to check it. */
+    /* Once we know that we need the floor, we charge the giver's budget little more than the packed
+     * size, since the authors are stored packed too. */
     if (kind == QUERY_AUTHORS && gap->screen == SCREEN_PASSED)
         size = least(size, page.size + size / PACKED_SHARE);
     result = kind == QUERY_AUTHORS ? fetch_charge_giver(node, &gap->fetch, size) : 0;
@@ -541,8 +557,9 @@ bool gap_has_work(const struct gossip_node *node)
     return node->gap != NULL && node->gap->take != NULL && take_has_work(node, node->gap->take);
 }
 
-/* Another peer may have brought the events meanwhile, or the proof of our fork. Then we need the
- * floor only for our values behind the cut, to write them again. */
+/* Whether the floor is still worth its last commit. Another peer may have brought the missing
+ * events meanwhile, or the proof of our fork. After such a proof we need the floor only if it has
+ * values of ours behind the cut, which we must write again. */
 static bool is_needed(const struct gossip_node *node, const struct gap *gap)
 {
     const struct gossip_vclock *own = &gap->take->own;

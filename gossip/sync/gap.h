@@ -16,8 +16,8 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t peer, struct 
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
                                      int *ret_error);
 
-/* Call this after a digest. If the peer's floor hides a fork of our own, we take that floor. NOMEM.
- */
+/* Call this after a digest. If the peer holds another branch of our own chain and has pruned it, no
+ * proof of the fork can come. This then plans to take the peer's floor. NOMEM. */
 int gap_review(struct gossip_node *node, uint32_t peer);
 
 /* An exchange has shown that peer has the same as we. */

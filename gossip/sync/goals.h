@@ -11,7 +11,8 @@
 /* Makes a mark, and begins an exchange with each peer. */
 uint64_t goals_mark(struct gossip_node *node);
 
-/* Whether the node has all that peer had at mark. If more exchanges are needed, wants one. */
+/* Returns whether the node has all that peer had at mark. Also asks for another exchange if one is
+ * needed to find that out. */
 bool goals_pursue(struct gossip_node *node, struct peer *peer, uint64_t mark);
 
 /* Strikes the events that have arrived off the goal for peer. If none is left, the goal is reached:
@@ -24,8 +25,8 @@ void goals_ask_again(struct gossip_node *node, struct peer *peer);
 /* An exchange begins. It may ask peer to list its authors from some id on. */
 void goals_ask(const struct gossip_node *node, struct peer *peer, struct opening *opening);
 
-/* Takes the answer to the exchange at this place in the ring, whose list has been read once. NOMEM.
- */
+/* Adds to the goal the events that peer's answer lists and we lack. place is that of the exchange
+ * in peer->rings. The caller has checked that the list is well formed. NOMEM. */
 int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
                       const struct wire_list *authors);
 

@@ -1,5 +1,6 @@
 /*
- * When a node may leave. After that it cannot mend a fork, and loses the writes in it.
+ * When a node may leave the cluster. A node that has left writes nothing, so the writes in a fork
+ * that it has not mended by then are lost.
  */
 #ifndef GOSSIP_LEAVING_H
 #define GOSSIP_LEAVING_H

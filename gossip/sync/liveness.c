@@ -9,25 +9,31 @@
 #include "gossip/sync/reports.h"
 
 enum {
-    /* Where every third fails, three in a row are common. */
+    /* The limit for a peer on a lossy link. If every third exchange fails, three misses in a row
+     * are common. */
     MISSED_IF_HARD_TO_HEAR = 6,
-    /* Another peer has missed it as well. */
+    /* The limit if another node has told us that it misses the peer too. */
     MISSED_IF_HEARD_OF = 2,
     LOOKED_AROUND = 8, /* Peers that are asked when another has fallen silent. */
-    /* At 30 % loss half of all exchanges fail; 16 in a row, one in 50,000. */
+    /* The most extra misses that a bad network earns. At 30 % loss half of all exchanges fail, but
+     * 16 in a row fail only once in 50,000 times. */
     EXTRA_MISSES_MAX = 13,
     /* A silent peer that is back within so many periods was there all the time. */
     BACK_PERIODS = 30,
-    /* So many lapses, each soon after the last, show NATs. After a day we look again. */
+    /* A "lapse" is an idle path that had closed while both nodes lived. After this many, each
+     * within LAPSES_APART_MS of the last, we assume NATs, and rely on a gateway for GATEWAY_MS. */
     LAPSES_OF_NAT = 2,
     LAPSES_APART_MS = 1800000,
     GATEWAY_MS = 86400000,
-    /* Members that others hear get so many hellos at the usual pace. Then they take turns. */
+    /* A member that we have lost but others hear gets this many hellos at the usual pace. After
+     * that, all such members share about one hello every TURN_MS. */
     EAGER_HELLOS = 7,
     TURN_MS = 20000,
 };
 
-/* Only peers that answer in the end make us patient, so a death or a split does not. */
+/* A peer that answers after some misses shows that the network loses datagrams, so we raise the
+ * doubt and allow more misses. Dead or cut-off peers never answer, and so do not slow down
+ * detection. */
 void liveness_note_answer(struct gossip_node *node, struct peer *peer)
 {
     struct hearing *hearing = &node->peers.hearing;
@@ -65,7 +71,8 @@ void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t se
     if (coverage_is_limited(node->peers.items[teller]))
         return;
     note_lapse(node, peer);
-    /* A peer that does not leave us to a gateway would lose us again and again. */
+    /* This peer has lost us before, so it keeps using the direct path and not a gateway. From now
+     * on we keep that path open. */
     if (peer->presence.has_sought) {
         peer->presence.quiet_ms = node->now_ms - peer->presence.heard_ms;
         peers_note_firewall(&node->peers, peer);
@@ -97,7 +104,8 @@ bool liveness_spares_hello(const struct gossip_node *node, const struct target *
         return false;
     for (size_t i = 0; i < node->peers.count; i++)
         others += i != peer->number && presence_is_indirect(node, node->peers.items[i]);
-    /* When one of them is found, the ways to the others may be mended too. */
+    /* If we have reached one such member since our last hello here, the network may have healed.
+     * Then this hello is sent too. */
     return target->tries >= EAGER_HELLOS && sent_ms > node->peers.hearing.found_ms &&
            node->now_ms < sent_ms + others * TURN_MS;
 }
@@ -178,7 +186,7 @@ uint64_t liveness_patience(const struct gossip_node *node, const struct peer *pe
     if (peer->presence.suspicion == SUSPICION_HEARD_OF && peer->answers > 0 &&
         !is_hard_to_hear(peer))
         return patience;
-    /* The round trip to this peer was not measured yet. */
+    /* Wait at least a period, and exactly that if we have not measured the round trip yet. */
     return patience > node->options.period_ms && peer->answers > 0 ? patience
                                                                    : node->options.period_ms;
 }

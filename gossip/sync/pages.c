@@ -15,14 +15,16 @@
 #include "gossip/sync/flow.h"
 
 enum {
-    WINDOW_MAX = 64,       /* The bits of a request. */
-    WIDE_WINDOW_MAX = 256, /* For large pages, in several requests. */
+    WINDOW_MAX = 64,       /* One request names its chunks in a mask of this many bits. */
+    WIDE_WINDOW_MAX = 256, /* The window for large pages, which takes several requests. */
     WINDOW_MIN = 8,
     ATTEMPTS_MAX = 20,
-    /* For the first page of a floor. Nothing is lost yet, and another peer may answer. */
+    /* We give up sooner on the first page of a floor: no work is lost yet, and another peer may
+     * answer. */
     FIRST_ATTEMPTS_MAX = 4,
     OFFERED_MAX = 4,
-    /* A floor does not move for so many periods after a page of it was asked for. */
+    /* After a peer asks for a page of our floor, we do not prune for this long, so that its pages
+     * fit together. */
     STILL_PERIODS = 10,
     /* To write a page costs about as much as to read so many bytes of events. */
     FLOOR_PAGE_COST = 65536,
@@ -93,7 +95,8 @@ static void adapt_window(struct fetch *fetch)
     fetch->has_lost = fetch->has_lost || fetch->awaited > fetch->window / 4;
 }
 
-/* Asks for the missing ones of WINDOW_MAX chunks, as far as the window goes. */
+/* Sends one request for the missing chunks among the WINDOW_MAX from first on, as far as the window
+ * allows. */
 static int ask_from(struct gossip_node *node, struct fetch *fetch, size_t first, size_t count)
 {
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
@@ -295,8 +298,9 @@ static int send_chunk(struct gossip_node *node, const struct offered_page *offer
                           (struct wire_bytes){bytes, message.size});
 }
 
-/* A snapshot can bring a version before 0.4.0 back. It would not find its copies in their lists,
- * and would write them again, with old values. Returns 1 or 0. */
+/* Returns 1 if peer must not get our floor, else 0. A peer that has mended a fork may be restored
+ * to a version before 0.4.0, which cannot read the lists of its pruned copies. With our floor it
+ * would write those copies again, and bring old values back. */
 static int would_copy_again(struct gossip_node *node, struct peer *peer)
 {
     struct issued issued = {0};

@@ -28,10 +28,10 @@ struct fetch {
     unsigned attempts; /* Requests since the last new chunk. */
     unsigned window;   /* Chunks to ask for at once. */
     bool has_lost;
-    unsigned awaited; /* Of the last request. */
+    unsigned awaited; /* Chunks of the last request that have not arrived. */
     uint8_t *bytes;   /* NULL before the first chunk. */
     size_t size;
-    size_t missing; /* Chunks. */
+    size_t missing; /* Chunks of the page that have not arrived. */
     uint8_t hash[PAGE_HASH_SIZE];
     bool has[PAGE_MAX / PAGE_CHUNK];
 };

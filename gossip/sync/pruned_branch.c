@@ -8,11 +8,12 @@
 #include "gossip/publish/originals.h"
 #include "gossip/state/abilities.h"
 
-/* A later event of the branch may have replaced a put, so copies wait for the end. But a slow peer
- * must not hold them back for long. */
+/* We delay writing copies until the whole branch is read, since a later event may replace a put. A
+ * slow peer can delay them for at most this long. */
 enum { PAGES_MS = 60000 };
 
-/* If our own floor has passed the cut, we cannot tell which puts of our branch were replaced. */
+/* Whether to ask peers for pruned branches of this author. We do not if we have pruned past the cut
+ * ourselves, since we could no longer tell which puts of our branch were replaced. */
 static bool is_sought(const struct gossip_node *node, const struct author *author)
 {
     return is_forked_own(node, author) && author->stored.floor < author->stored.cut;
@@ -70,7 +71,8 @@ static int read_floor(struct gossip_node *node, struct pruned_branch *branch,
     return lineage_reach_floor(branch->lineage, &shown);
 }
 
-/* Values come by place, and events in the order of their chain. */
+/* Verifies one item of the branch, and notes it to be written again. Kept values must come sorted
+ * by place, and later events in the order of their chain. */
 static int read_event(struct gossip_node *node, struct pruned_branch *branch,
                       const struct page_item *item, struct place *after)
 {
@@ -93,7 +95,8 @@ static int read_event(struct gossip_node *node, struct pruned_branch *branch,
     }
     if (!is_behind_cut(node, author, &event))
         return GOSSIP_ERR_FORGED;
-    /* The peer may have taken a value of our stored branch, which its own events have not seen. */
+    /* The peer may also keep a value from the branch in our own store. Skip it: the events of the
+     * peer's branch have not seen it, and must not seem to replace it. */
     if (branch->seq == 0)
         match = diverged_compare(node, author, event.seq, event.hash);
     if (match < 0 || match == CHAIN_SAME)

@@ -12,9 +12,11 @@
 /* All zero: before the first author. */
 struct pruned_branch {
     struct lineage *lineage;
-    uint32_t authors;               /* So many were looked at; the last one is being read. */
-    uint64_t seq;                   /* The floor, then the last event; 0 among the values. */
-    uint8_t hash[GOSSIP_HASH_SIZE]; /* Of that event. */
+    uint32_t authors; /* How many authors we have looked at. The last of them is being read. */
+    /* 0 while we read the peer's kept values. Then the seq of its floor, and later of the last
+     * event read. */
+    uint64_t seq;
+    uint8_t hash[GOSSIP_HASH_SIZE]; /* The hash of the event at seq. */
 };
 
 /* Whether we look for such a branch, and this peer could show one. */

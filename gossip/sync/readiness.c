@@ -27,7 +27,8 @@ static bool keeps_up(const struct gossip_node *node, const struct peer *peer)
     return lacks_judge_ours(node, peer) <= GOSSIP_PROGRESS_FOLLOWING;
 }
 
-/* Within how many hops no member has more than we do. */
+/* The distance, in hops, within which no member has more events than we do. It is 0 if a neighbour
+ * has more, and else one more than the least distance that our neighbours have told. */
 static unsigned drained_hops(const struct gossip_node *node)
 {
     uint64_t hops = OPENING_HOPS_MAX;
@@ -41,8 +42,9 @@ static unsigned drained_hops(const struct gossip_node *node)
     return (unsigned)hops;
 }
 
-/* How many joins lead from here to a node that has not answered; 0: none do, or they form a circle.
- * With any, a new peer must not take the two of us for a new cluster. */
+/* We join a node, which joins another, and so on. If that chain ends at an address that has not
+ * answered, an older cluster may be there, and peer must not take the two of us for a new one.
+ * Returns the length of that chain; 0 if there is none, or the joins form a circle. */
 static unsigned waiting_hops(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t hops = node->options.joins_awaited > 0;
@@ -140,7 +142,8 @@ struct tally {
     size_t joined;    /* Those with an alive peer that is not waiting for its own joins. */
 };
 
-/* Then the missing events are more than a promise, and the status says how to get them. */
+/* Whether peer has pruned the events that we lack, and offers its floor. Then they are no empty
+ * promise, so we stay unready, and the status tells the user how to get them. */
 static bool has_shown_floor(const struct gossip_node *node, const struct peer *peer)
 {
     enum gossip_gap gap = lacks_gap(node, peer);
@@ -148,8 +151,8 @@ static bool has_shown_floor(const struct gossip_node *node, const struct peer *p
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
 }
 
-/* The owner of a fork needs some time for it. Its own node waits longer, but no member can keep
- * it waiting for ever. */
+/* Whether peer holds another branch of a fork that its owner may still mend. We allow 3 minutes, or
+ * 30 if we are the owner. The limit keeps a lying peer from making us wait for ever. */
 static bool awaits_mending(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t limit_ms = (holdings_differ_in_own(node, peer) ? 30 : 3) * (uint64_t)PATIENCE_MS;
@@ -157,8 +160,8 @@ static bool awaits_mending(const struct gossip_node *node, const struct peer *pe
     return holdings_differ(node, peer) && node->now_ms - peer->holdings.differs_ms < limit_ms;
 }
 
-/* A link that loses exchanges may also lose each pull for a while, and then the peer is not to
- * blame. */
+/* Whether a bad link may explain why peer's events do not come. If exchanges with it get lost,
+ * pulls may too, so we allow five minutes without progress. */
 static bool may_be_unlucky(const struct gossip_node *node, const struct peer *peer)
 {
     return peer->answers + peer_has_open_exchange(peer) < peer->exchanges &&
@@ -189,8 +192,8 @@ static bool is_limited_and_late(const struct gossip_node *node, const struct pee
     return coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= PATIENCE_MS;
 }
 
-/* A limited member could show a new node a part for the whole. So a node that has addresses to join
- * believes it only at one of these. */
+/* Whether we believe peer that it has all values. A limited member could show a new node only some
+ * of them. So we believe it only if the user told us to join it, or to join nobody. */
 static bool is_believed(const struct gossip_node *node, const struct peer *peer,
                         const struct tally *tally)
 {
@@ -339,7 +342,8 @@ static struct tally survey_all(struct gossip_node *node)
     }
     if (!has_addresses)
         tally.joins = node->options.joins_awaited;
-    /* The servers that a founder joins come after it, so it does not wait for their values. */
+    /* The node that created the cluster may be told to join servers that do not run yet. They
+     * cannot have older values, so after the wait at the start we ignore those addresses. */
     if (node->readiness.is_founder && !node->lasting.start.was_set_back && is_late(node))
         tally.joins = tally.joined = 0;
     for (size_t i = 0; i < node->peers.current_count; i++)
@@ -347,9 +351,10 @@ static struct tally survey_all(struct gossip_node *node)
     return tally;
 }
 
-/* A limited member can claim an older cluster, but not the certificates of one. So the cluster is
- * new if each unlimited member that there ever was has the same as we. The first node of a line
- * compares only with its neighbours. */
+/* Whether only limited members keep this new node from being filled, and have had their minute.
+ * Such a member can falsely claim that the cluster is older, but cannot forge the certificates of
+ * older members. So we lack nothing if we are in step with every unlimited member that there ever
+ * was. */
 static bool is_kept_only_by_limited(const struct gossip_node *node, const struct tally *tally)
 {
     uint64_t until_ms = node->readiness.limited_until_ms;
@@ -590,7 +595,8 @@ void readiness_start(struct gossip_node *node, bool is_offline)
     struct readiness *own = &node->readiness;
     struct tally tally = survey_all(node);
 
-    /* Only a version before 0.4.0 meets a peer and saves no stage. */
+    /* A store that has met a peer but has no stage was written before 0.4.0. We assume that it has
+     * had all values. */
     if (!node_keeps_events(node))
         own->saved = FILL_NEVER;
     else if (own->saved == FILL_UNKNOWN && tally.has_met)
@@ -603,8 +609,10 @@ void readiness_start(struct gossip_node *node, bool is_offline)
                                  GOSSIP_EPOCH_SIZE) == 0;
     if (is_offline || own->stage == FILL_NEVER)
         own->supply = own->stage == FILL_BEGUN ? SUPPLY_LACKING : SUPPLY_SETTLED;
+    /* This process had settled before the node was rebuilt, but a full disk may have kept it from
+     * saving the stage. */
     else if (own->supply == SUPPLY_SETTLED)
-        own->stage = FILL_DONE; /* A full disk may have kept that from the store. */
+        own->stage = FILL_DONE;
     else
         renew_verdict(node, &tally);
 }

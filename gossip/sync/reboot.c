@@ -9,7 +9,8 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 
-/* A round has time for a few lost datagrams. Its answers grow old: events may move meanwhile. */
+/* A round of questions lasts this many timeouts. That allows for a few lost datagrams. In a longer
+ * round, our lost events could move to a member that has answered already. */
 enum { ROUND_PATIENCES = 4 };
 
 int reboot_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new)
@@ -33,7 +34,8 @@ static bool must_answer(const struct peer *peer)
     return holdings_takes_part(peer) || peer->state == GOSSIP_PEER_ALIVE;
 }
 
-/* A node that knows no member cannot be sure: they may have come after the snapshot. */
+/* Whether all members are alive, so that a round can succeed. With no known member it cannot:
+ * members may have joined after the snapshot, and hold our lost events. */
 static bool can_all_answer(const struct gossip_node *node)
 {
     size_t count = 0;
@@ -48,7 +50,8 @@ static bool can_all_answer(const struct gossip_node *node)
     return count > 0;
 }
 
-/* With the same records, it knows no member that we do not. */
+/* Whether peer has confirmed that it holds no lost event of ours. It must also have the same
+ * records, or it might know a member that we have forgotten and so do not ask. */
 static bool has_vouched(const struct gossip_node *node, const struct peer *peer)
 {
     return !must_answer(peer) ||

@@ -13,13 +13,13 @@
 #include "gossip/transport.h"
 
 struct reboot {
-    uint8_t noted[GOSSIP_BOOT_ID_SIZE];   /* The machine's boot, as the store has it, */
-    uint8_t present[GOSSIP_BOOT_ID_SIZE]; /* and as it is. */
-    bool may_lack_events;                 /* The epoch may have more than this store. */
-    bool was_running;                     /* The store was loaded with that note. */
-    uint64_t end_ms;                      /* Of this round of questions; 0: there is none. */
+    uint8_t noted[GOSSIP_BOOT_ID_SIZE];   /* The boot id of the machine that the store has saved. */
+    uint8_t present[GOSSIP_BOOT_ID_SIZE]; /* The boot id of the machine now. */
+    bool may_lack_events; /* We may have written events in this epoch that the store has lost. */
+    bool was_running;     /* The store says that the node was not stopped cleanly. */
+    uint64_t end_ms;      /* When this round of questions to all members ends; 0: there is none. */
     uint64_t due_ms;
-    uint64_t pause_ms; /* After the next round that fails. */
+    uint64_t pause_ms; /* How long to wait if the next round fails. */
 };
 
 struct gossip_node;

@@ -15,15 +15,19 @@
 #include "gossip/sync/reports.h"
 
 enum {
-    AUTHORS_MAX = 24, /* Their entries fit a datagram. */
+    AUTHORS_MAX = 24, /* So many authors fit into the datagram of one receipt. */
     ASKED_SIZE = GOSSIP_ID_SIZE + 8,
-    HASH_COST = 4096, /* Bytes that it takes to read the hash of an event. */
+    HASH_COST = 4096, /* Reading one event's hash is charged to the asker as this many bytes. */
     FIRST_PAUSE_MS = 4,
     FLOOR_FIRST_PERIODS = 30,
     /* A peer that sends digests but has left so many requests unanswered does not know them. */
     UNANSWERED_MAX = 12,
-    VERSION_TRIES = 4,  /* Later tries are rare, so that heavy loss makes no peer seem old. */
-    POLLS_AN_HOUR = 96, /* Of all peers together, so idle traffic does not grow with the cluster. */
+    /* We ask this many times in quick succession for a peer's version. Later tries are rare, or
+     * heavy loss would soon reach UNANSWERED_MAX and make the peer seem old. */
+    VERSION_TRIES = 4,
+    /* Routine requests for receipts, to all peers together, so that idle traffic does not grow with
+     * the cluster. */
+    POLLS_AN_HOUR = 96,
 };
 
 void receipts_need(struct gossip_node *node)
@@ -47,7 +51,8 @@ void receipts_hurry(struct gossip_node *node)
     node->receipts.due_ms = 0;
 }
 
-/* The place in by_id from which on holdings may lack events. Gives up if they lack many. */
+/* Skips the authors whose events the peer has confirmed, and returns the next place in by_id to ask
+ * about. It skips nothing if the peer lacks many, since a plain scan is then faster. */
 static size_t skip_held(const struct gossip_node *node, const struct holdings *holdings)
 {
     size_t first = node->authors.count;
@@ -98,8 +103,10 @@ static bool is_in_doubt(const struct gossip_node *node, const struct holdings *h
     return !gossip_vclock_covers(&holdings->clock, &node->have);
 }
 
-/* A peer that takes values always asks for receipts, and a cut can make it such a peer. A floor can
- * explain why a fork finds no proof, or hide a branch from its owner. */
+/* Whether we need the flags of a fresh receipt. If a fork finds no proof, they tell whether the
+ * peer has pruned it. After a new cut, they tell whether the peer now takes values from others
+ * (audit.h), or has pruned a branch of ours. Only a peer that has asked us for receipts can be one
+ * that takes values. */
 static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
@@ -166,8 +173,9 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
                                                     : audit_review(node, number);
 }
 
-/* A store that was copied or restored may hold other values with the same counts. So the revision
- * includes the part of the fingerprint that tells files apart. */
+/* A number that changes when our values may have changed without an event, so that peers compare
+ * them again. A restored store may have other values with the same counts, so the identity of its
+ * file goes in too. */
 static uint64_t own_revision(const struct gossip_node *node)
 {
     const uint8_t *file = node->amnesia.fingerprint;
@@ -188,7 +196,8 @@ static unsigned own_flags(const struct gossip_node *node)
            (audit_is_needed(node) ? RECEIPT_TAKES_VALUES : 0);
 }
 
-/* Tells of an author's events up to seq: the peer can compare no later hash. */
+/* Adds to a receipt how far we have an author, with that event's hash. We name at most seq, the
+ * asker's last event, because the asker could not check a later hash. */
 static int add_entry(struct gossip_node *node, uint32_t number, uint64_t seq,
                      struct writer *receipt)
 {
@@ -241,9 +250,10 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-/* A peer tells of a later event than was asked for if it has pruned that one, so no hash can be
- * compared. A node without room believes it of other members' events, and of own ones that a floor
- * has shown to be no fork. Else it could neither prune them nor take the peer's floor. */
+/* The peer has pruned the event that we asked about, and names a later one, whose hash we cannot
+ * check. Normally such a claim does not count. But a node without room could then neither prune nor
+ * take the peer's floor. So it believes the claim for others' events, and for own events that a
+ * floor has shown to be on the peer's branch. */
 static int note_pruned(struct gossip_node *node, struct peer *peer,
                        const struct digest_entry *entry)
 {
@@ -259,7 +269,8 @@ static int note_pruned(struct gossip_node *node, struct peer *peer,
     if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0 &&
         author->in_run.covered < seq) {
         seq = author->in_run.covered;
-        /* At the next try, events would fill the store again before the floor is asked for. */
+        /* Take no events for a while. They would fill the store again before we could ask for the
+         * floor. */
         if (node->space.is_read_only && node->space.is_jammed)
             node->receipts.floor_first_ms = node->now_ms + node_periods(node, FLOOR_FIRST_PERIODS);
     }

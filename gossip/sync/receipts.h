@@ -15,12 +15,13 @@ void receipts_need(struct gossip_node *node);
 /* The same, and asks all peers that lack something: in the next step, and a few times more. */
 void receipts_want(struct gossip_node *node);
 
-/* The same for a writer that waits: own events leave with this batch, and the question behind them.
- * receipts_follow() asks it, once the batch has its events. NOMEM. */
+/* Like receipts_want(), for a writer that waits for confirmation. Its events are pushed with this
+ * batch, and receipts_follow() sends the request right behind them. NOMEM. */
 void receipts_hurry(struct gossip_node *node);
 int receipts_follow(struct gossip_node *node);
 
-/* Call this after a digest of peer. is_old: only an older version writes such a one. NOMEM. */
+/* Call this after a digest of peer; it asks for a receipt if one is needed. is_old says that the
+ * digest has the form of 0.1.0, which knows no receipts. NOMEM. */
 int receipts_review(struct gossip_node *node, uint32_t peer, bool is_old);
 
 enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, struct reader message,

@@ -8,11 +8,15 @@
 
 enum {
     CHILDREN = 16,
-    WORD_SIZE = 4, /* Of the beginning of an id, and of a sum. */
+    WORD_SIZE = 4, /* The size of a prefix of an id, and of the sum over a range. */
     DEPTH_MAX = 2 * WORD_SIZE,
     HEAD_SIZE = WORD_SIZE + 3,
-    SEARCH_EVERY = 4, /* Exchanges may follow each other at once, and a search takes longer. */
-    LISTED_MAX = 4,   /* So many ids are as long as the sums. */
+    /* Only every fourth exchange begins a search, because a search takes several round trips and
+     * exchanges may follow each other at once. */
+    SEARCH_EVERY = 4,
+    /* A range with at most this many ids is listed, since that takes no more bytes than its
+     * sums. */
+    LISTED_MAX = 4,
 };
 
 enum content { SUMS, ALL_IDS, LACKED_IDS, CONTENTS };
@@ -148,7 +152,8 @@ enum gossip_verdict record_search_receive(struct gossip_node *node, uint32_t pee
         if (message.failed || range.depth > DEPTH_MAX || content >= CONTENTS || range.first < end ||
             range.first % (end_of(range) - range.first) != 0)
             return GOSSIP_DATAGRAM_MALFORMED;
-        /* The list of the digest has shown enough to do. Another exchange follows that pull. */
+        /* We are already pulling records that the digest listed, so we skip this search. Another
+         * exchange follows the pull. */
         if (range.depth == 0 && node->peers.items[peer]->pull.open &&
             node->peers.items[peer]->pull.records != 0)
             return GOSSIP_DATAGRAM_ACCEPTED;

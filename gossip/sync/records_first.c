@@ -7,7 +7,8 @@
 #include "gossip/members/renewals.h"
 
 enum {
-    /* A list has LISTED records and may get lost. So we go through all of them so many times. */
+    /* A digest lists only LISTED records, and may get lost. So we go through all the peer's records
+     * this many times before we conclude that we need none. */
     SWEEPS = 3,
     /* After so many answers in a row without a record that we can take, we stop waiting for one. */
     FRUITLESS_MAX = 4,
@@ -34,11 +35,13 @@ static int finish(struct gossip_node *node, struct peer *peer)
     uint32_t own = node->identity->renewal.generation;
 
     peer->records_first = (struct records_first){0};
-    /* No peer has told the secret that a new node is made with. */
+    /* Also release the secret that came with our own identity, which a new node withholds although
+     * no peer has told it. */
     return renewals_release(node, told > own ? told : own);
 }
 
-/* A digest from before the secret may have been overtaken by it. */
+/* Whether the digest being received can end the wait. One that the peer sent before its secret
+ * cannot, since it may not show the evictions that go with that secret. */
 static bool counts(const struct gossip_node *node, const struct peer *peer)
 {
     return records_first_waits(peer) && node->step.box_counter > peer->records_first.after;

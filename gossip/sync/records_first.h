@@ -25,8 +25,8 @@ int records_first_note_same(struct gossip_node *node, struct peer *peer);
 int records_first_note_list(struct gossip_node *node, struct peer *peer,
                             const struct wire_list *list, size_t needed);
 
-/* Call this when events wait. The next exchange begins at once, unless the peer's lists have no
- * end. */
+/* Call this when the peer's events wait for its records. Begins the next exchange at once, unless
+ * too many such exchanges have brought no record. */
 void records_first_hurry(struct gossip_node *node, struct peer *peer);
 
 /* Call this when the whole answer to a pull for records has come. */

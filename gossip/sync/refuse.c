@@ -5,11 +5,12 @@
 #include "gossip/sync/door.h"
 #include "gossip/sync/serve.h"
 
-/* A datagram holds more, so there is room for renewals that have raced. */
+/* We advance by this many generations per message. A datagram holds more renewals, which leaves
+ * room for rivals of one generation. */
 enum { RENEWALS_AT_ONCE = 4 };
 
-/* A node can check an eviction only if it knows the keys that have signed it and its issuer. So
- * these go first. It gets no secret. */
+/* An evicted node can verify its eviction only with the cluster keys and the certificate behind it.
+ * So we send those first, without any secret. */
 static int tell_signers(struct gossip_node *node, uint32_t number, const struct eviction *eviction)
 {
     struct certificate issuer = {.generation = eviction->generation};

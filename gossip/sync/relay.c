@@ -9,7 +9,7 @@ enum {
     /* Up to this many peers, pushing to each of them costs no more, and each event arrives one step
      * sooner. */
     PUSHED_TO_ALL = 32,
-    /* A relay may be gone for a while before we notice. */
+    /* Each group gets a spare relay, because we notice a dead one only after a while. */
     RELAYS_WANTED = 2,
     ASKED_AT_MOST = 3,
 };

@@ -18,11 +18,11 @@
 enum {
     AUTHORS_MAX = 24,
     SET_SIZE = 8,
-    BITS_SIZE = 448, /* What is left of a datagram. */
+    BITS_SIZE = 448, /* The bytes that a question has left for its bitmap of members. */
     PAGE_MEMBERS = 8 * BITS_SIZE,
     MEMBER_SIZE_MAX = 2 + (2 + AUTHORS_MAX) * VARINT_MAX_SIZE,
     AGE_UNIT_MS = 128,
-    HOPS = 16, /* How far a question that cannot wait is passed on. */
+    HOPS = 16, /* An urgent question is passed on for at most this many hops. */
     ROUND_MS = 60000,
     ABSENT_ROUND_MS = 30 * 60000,
     PRUNING_PERIODS = 4,
@@ -33,12 +33,12 @@ enum {
 
 enum member_flag {
     IS_HEARD = 1,
-    HAS_TOLD = 2, /* The next two. */
+    HAS_TOLD = 2, /* The member has sent a receipt, so the next two flags are valid. */
     KEEPS_EVENTS = 4,
     TAKES_FLOORS = 8,
     HAS_RECORDS = 16,
-    HAS_EVENTS = 32,  /* All that the sender has. */
-    HAS_VERSION = 64, /* Another one than the sender. */
+    HAS_EVENTS = 32,  /* The member has all events that the sender of the report has. */
+    HAS_VERSION = 64, /* The member's version differs from the sender's, and follows. */
     HAS_LACKS = 128,
 };
 
@@ -46,12 +46,15 @@ enum member_flag {
 enum scope { SCOPE_PRESENT, SCOPE_ALL };
 
 struct question {
-    uint64_t request; /* 0: it is answered. */
+    uint64_t request; /* A random id that the answer repeats; 0: no question is open. */
     uint64_t begun_ms;
-    size_t records; /* How many we had. With more, the bits mean other members. */
+    /* How many records we had when we asked. New records may renumber the members, and then the
+     * answer is useless. */
+    size_t records;
     enum scope scope;
     unsigned hops;
-    /* What the neighbour had confirmed, with hashes. Up to there its events are ours. */
+    /* The events that the neighbour had confirmed by hash when we asked. Only up to there do we
+     * know that its report speaks of the same events as we have. */
     struct gossip_vclock common;
     uint32_t authors[AUTHORS_MAX];
     size_t author_count;
@@ -71,13 +74,14 @@ void reports_clear(struct gossip_node *node)
     }
 }
 
-/* Two nodes with the same records number the other members alike: by key, without those that are
- * out. Records do not tell who has left, so these count. Begin with all zero but the page. */
+/* Iterates over the members in the order of a question's bitmap: by key, without the two nodes
+ * themselves and without evicted members. Nodes with the same records get the same order. Members
+ * that have left are included, because records do not show that. Set only page at first. */
 struct walk {
     size_t page;
     size_t place;
     size_t count;
-    size_t bit; /* Of the member that was returned last. */
+    size_t bit; /* The position in the bitmap of the member that was returned last. */
 };
 
 static struct peer *next_member(const struct gossip_node *node, const struct peer *neighbour,
@@ -100,7 +104,7 @@ static bool has_bit(const uint8_t *bits, size_t size, size_t bit)
     return bit / 8 < size && (bits[bit / 8] >> bit % 8 & 1) != 0;
 }
 
-/* How often every node that does not hear a member asks about it, at least. */
+/* The longest time between two questions about a member that we do not hear. */
 static uint64_t member_round_ms(const struct gossip_node *node, const struct peer *member)
 {
     uint64_t limit_ms =
@@ -109,7 +113,8 @@ static uint64_t member_round_ms(const struct gossip_node *node, const struct pee
     return most(least(ROUND_MS, limit_ms / 4), node->options.period_ms);
 }
 
-/* On a long way, word of a living member can be late. So rounds go on a little past the limit. */
+/* Whether the regular rounds still ask about a member. News over many hops can be late, so they go
+ * on for four rounds past its limit of absence. */
 static bool is_in_rounds(const struct gossip_node *node, const struct peer *member)
 {
     return holdings_takes_part(member) &&
@@ -147,7 +152,8 @@ static bool any_member(const struct gossip_node *node, enum scope scope, bool on
     return false;
 }
 
-/* The time between two rounds. A member must not seem absent for lack of a question. */
+/* The time between two rounds. The member with the shortest limit decides, so that none seems
+ * absent just because we did not ask. */
 static uint64_t round_ms(const struct gossip_node *node)
 {
     uint64_t ms = least(ROUND_MS, node->options.absent_ms / 4);
@@ -159,8 +165,8 @@ static uint64_t round_ms(const struct gossip_node *node)
     return most(ms, node->options.period_ms);
 }
 
-/* Each lost report holds the word of a member up for a round, and on a long way that adds up. So
- * rounds come faster once half of its expiry has passed. */
+/* Each lost report delays news of a member by a round, and over many hops a living member could
+ * expire that way. So rounds come faster once half of its expiry has passed. */
 static uint64_t next_round_ms(const struct gossip_node *node)
 {
     uint64_t ms = round_ms(node);
@@ -216,7 +222,9 @@ static int send_question(struct gossip_node *node, struct peer *neighbour)
     }
     write_fixed(&message, question->request, 4);
     write_bytes(&message, records_hash(&node->records, node->crypto), SET_SIZE);
-    bytes[message.size - 1] ^= question->page; /* Version 0.3.0 sees other records then. */
+    /* The message has no field for the page, so we xor it into the hash. After page 0, a 0.3.0 peer
+     * sees a mismatch and sends an empty report. */
+    bytes[message.size - 1] ^= question->page;
     write_fixed(&message, question->hops, 1);
     write_fixed(&message, question->author_count, 1);
     for (size_t i = 0; i < question->author_count; i++) {
@@ -241,8 +249,9 @@ static bool is_lacked(const struct gossip_node *node, uint32_t author, uint64_t 
     return false;
 }
 
-/* Most members have all that the neighbour has, and need no list. Under load they always lack a
- * little. */
+/* Chooses the authors for which the report is to say how far each member is. In an idle cluster the
+ * flag HAS_EVENTS is enough. Under load members always lag a little, and only these counts let us
+ * prune. */
 static void choose_authors(const struct gossip_node *node, struct question *question)
 {
     const struct gossip_vclock *common = &question->common;
@@ -301,8 +310,8 @@ void reports_note_loss(struct gossip_node *node)
     }
 }
 
-/* Whether a neighbour hears only us, and so can report on nobody. Versions that cannot search for
- * records do not tell when they gain a newcomer. */
+/* Whether a neighbour hears only us, and so can report on nobody. An old version may hear a
+ * newcomer without telling us, so it never counts as a leaf. */
 static bool is_leaf(const struct gossip_node *node, const struct peer *neighbour)
 {
     return peer_can(neighbour, CAN_TELL_OF_NEWCOMERS) && neighbour->spread.hears_only &&
@@ -310,8 +319,8 @@ static bool is_leaf(const struct gossip_node *node, const struct peer *neighbour
                (size_t)presence_peer_hears(&neighbour->spread, node->identity->node);
 }
 
-/* The next neighbour in turn; best one that has not denied that it hears member, or else no leaf.
- */
+/* Chooses the next neighbour in turn to ask about member. We prefer one that seems to hear the
+ * member, and then one that hears anybody but us. */
 static struct peer *choose_explored(struct gossip_node *node, const struct peer *member)
 {
     struct peer *chosen = NULL;
@@ -334,8 +343,8 @@ static struct peer *choose_explored(struct gossip_node *node, const struct peer 
     return chosen;
 }
 
-/* A second neighbour, whatever it has said that it hears: that news may be old. Behind NATs, only
- * the way to the gateway is surely open. */
+/* Chooses a second neighbour at random, because what neighbours have said about whom they hear may
+ * be outdated. Behind NATs it chooses the gateway, the only peer that we surely reach. */
 static struct peer *choose_other(struct gossip_node *node, struct peer *first)
 {
     struct peer *chosen = first;
@@ -507,7 +516,9 @@ struct asked {
     uint64_t seqs[AUTHORS_MAX];
 };
 
-/* Below our floor we have compared no hash, and the member may have another branch. */
+/* How many of the events that the question names for one author the member lacks. If its claim lies
+ * below our floor, we could not check its hash, and it may hold another branch. Then we report that
+ * it lacks them all. */
 static uint64_t lack_of(const struct gossip_node *node, const struct peer *member,
                         const struct asked *asked, size_t index)
 {
@@ -525,7 +536,8 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
 {
     const struct holdings *holdings = &member->holdings;
     unsigned flags = holdings->records == node->records.count ? HAS_RECORDS : 0;
-    /* An asker that lacks the proof takes "all that we have" to include what it cuts off. */
+    /* Just after a cut, the asker may not know of it, and would read HAS_EVENTS as including the
+     * events that were cut off. So we leave that flag out for a round. */
     bool is_cut_new = node->reports.cut_ms != 0 && node->now_ms - node->reports.cut_ms < ROUND_MS;
 
     if (holdings->has_receipt)
@@ -538,7 +550,8 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
     return flags | IS_HEARD | (holdings->version != node->receipts.version ? HAS_VERSION : 0);
 }
 
-/* An idle node asks few of its peers, and the warning of a death may have been lost. */
+/* Whether a member counts as alive although we have not heard it for long. An idle node talks to
+ * few peers, and may have missed the warning that this one has died. */
 static bool is_stale(const struct gossip_node *node, const struct peer *member)
 {
     return member->state == GOSSIP_PEER_ALIVE &&
@@ -546,8 +559,8 @@ static bool is_stale(const struct gossip_node *node, const struct peer *member)
            !presence_leaves_to_gateway(node, member);
 }
 
-/* Of a member that nobody hears, only the age is told. What the asker has told us itself is not
- * told back. */
+/* Writes one member's entry of a report. If we know of nobody who hears it, the entry has only the
+ * time since it was heard. The same holds if our only news of it came from the asker. */
 static void write_member(const struct gossip_node *node, const struct peer *asker,
                          const struct peer *member, const struct asked *asked,
                          struct writer *report)
@@ -566,7 +579,8 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
         age_ms = node->now_ms - member->presence.heard_ms;
     }
     write_fixed(report, flags, 1);
-    /* A node that has only just learnt of a member has not heard it. */
+    /* We have never had a sign of life from this member. Its absence counts only from when we
+     * learnt of it, so we report the greatest age instead. */
     if (!is_heard && !member->presence.heard && member->reported.heard_ms == 0)
         write_varint(report, UINT32_MAX);
     else
@@ -581,7 +595,8 @@ static void write_member(const struct gossip_node *node, const struct peer *aske
         write_varint(report, lack_of(node, member, asked, i));
 }
 
-/* Finds out more for the next question, which comes soon if the asker waits. */
+/* After reporting on a member, asks it or its informant for fresher facts, so that our next report
+ * is better. An asker that waits will ask again soon. */
 static int refresh(struct gossip_node *node, const struct peer *asker, struct peer *member,
                    const struct asked *asked)
 {
@@ -641,7 +656,7 @@ enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, st
             break;
         if (!has_bit(message.data + message.offset, message.size - message.offset, walk.bit))
             continue;
-        /* To compare two clocks costs about as much as to read them. */
+        /* Charge the asker's budget for the work of comparing the member's clock with ours. */
         budget_note_read(node, peer->number, 1024 + 64 * node->have.count);
         write_member(node, peer, member, &asked, &report);
         *ret_error = refresh(node, peer, member, &asked);
@@ -661,7 +676,8 @@ struct told {
     uint64_t lacks[AUTHORS_MAX];
 };
 
-/* told->version is the sender's at first. */
+/* Reads one member's entry. The caller sets told->version to the sender's, which holds unless the
+ * entry has its own. */
 static bool read_member(struct reader *report, size_t author_count, struct told *told)
 {
     told->flags = (unsigned)read_fixed(report, 1);
@@ -684,7 +700,7 @@ static int note_holdings(struct gossip_node *node, const struct question *questi
     uint64_t lacks = holdings_lacks(node, member);
     int error = GOSSIP_OK;
 
-    /* After a restart its store may have been set back. */
+    /* The member has restarted, perhaps from an older store. Forget what it had before. */
     if (told->boot != (holdings->is_reported ? member->reported.boot : (uint8_t)member->boot_id))
         peer_forget_holdings(member);
     member->reported.boot = told->boot;
@@ -719,7 +735,8 @@ static bool is_news(const struct peer *member, uint64_t heard_ms)
 static int note_member(struct gossip_node *node, const struct peer *neighbour, struct peer *member,
                        const struct told *told)
 {
-    /* Two answers in a row may be lost. The neighbour's rounds may be slower than ours. */
+    /* A report counts for 3.5 rounds, because two answers in a row may be lost, and the neighbour's
+     * rounds may be slower than ours. */
     uint64_t fresh_ms = node->now_ms + member_round_ms(node, member) * 7 / 2;
     struct reported *reported = &member->reported;
     uint64_t asked_ms = neighbour->reporter.asked_ms;
@@ -730,7 +747,8 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
 
     if (member->state == GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
-    /* Word from that time may stem from a node that missed the warning, however late it comes. */
+    /* The report dates from shortly after we lost the member, and may come from a node that had not
+     * yet noticed its death. So it counts only briefly. */
     if (presence_settled_ms(node, member) > heard_ms)
         fresh_ms = least(fresh_ms, presence_settled_ms(node, member) + node_periods(node, 10));
     if (presence_settled_ms(node, member) > node->now_ms)
@@ -744,15 +762,18 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
         }
         return GOSSIP_OK;
     }
-    /* Newer word may be on its way. Remove nobody whom a neighbour still counts as heard. */
+    /* A survey decides whether to remove silent members. The neighbour still counts this one as
+     * heard, so we keep its absence below the limit, even if the news is old. */
     if (node->reports.surveying_ms > node->now_ms)
         absence_end(node, member, absence_limit_ms(node, &member->certificate) / 4 * 3);
     if (is_news(member, heard_ms)) {
         bool is_first = !presence_is_reported(node, member);
 
-        /* Word rests up to a round at each hop. A long way must not use up a short limit. */
+        /* News waits up to a round at each hop. We cap its age, or a distant member with a short
+         * limit would expire while it lives. */
         absence_end(node, member, least(age_ms, absence_limit_ms(node, &member->certificate) / 8));
-        /* The first report names no authors, so another follows soon. */
+        /* Our question named no authors for this member, so we ask again soon to learn how far it
+         * is. */
         if (is_first)
             reports_soon(node);
         if (!is_informant)
@@ -783,9 +804,11 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
     question->request = 0;
     peer->reporter.unanswered = 0;
     walk.page = question->page;
+    /* Version 0.3.0 sends an empty report for each page after the first. */
     if (!has_any && question->page > 0)
-        return GOSSIP_DATAGRAM_ACCEPTED; /* The neighbour may know no pages. */
-    /* An exchange will soon have brought the records that one of us lacks. */
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    /* The neighbour's records differ from ours, so the report is empty or useless. An exchange will
+     * soon mend that, and we ask again. */
     if (!has_any || question->records != node->records.count) {
         reports_soon(node);
         return GOSSIP_DATAGRAM_ACCEPTED;
@@ -801,8 +824,9 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
         question->bits[walk.bit / 8] &= (uint8_t) ~(1U << walk.bit % 8);
         *ret_error = note_member(node, peer, member, &told);
     }
+    /* Ask about the members that did not fit into this report. */
     if (*ret_error >= 0)
-        *ret_error = send_question(node, peer); /* About the members that found no room. */
+        *ret_error = send_question(node, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 

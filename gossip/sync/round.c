@@ -34,7 +34,8 @@ static void find_watched(struct gossip_node *node)
         if (peers->items[number]->state == GOSSIP_PEER_ALIVE)
             watched = number;
     }
-    /* Among many former members, it is quicker to look at all alive ones. */
+    /* The next keys all belong to members that are not alive, and there may be thousands more. It
+     * is quicker to search the alive peers for the nearest key. */
     is_near = watched != NO_PEER;
     for (size_t i = 0; i < peers->met_count && !is_near; i++) {
         const struct peer *peer = peers->items[peers->met[i]];

@@ -10,7 +10,8 @@
 enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
                                const struct wire_pull *pull, int *ret_error);
 
-/* The last event that the author's own key can get here, also behind a cut. */
+/* The last event of an author that we would serve to its owner. Unlike other members, the owner
+ * also gets the events behind a cut. */
 uint64_t serve_branch_end(const struct author *author);
 
 /* Sends a small window of a branch to peer, which passes it on. The route's author must be known.

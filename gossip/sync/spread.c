@@ -17,28 +17,29 @@
 #include "gossip/sync/window.h"
 
 enum {
-    /* So each peer gets four messages. At 30 % loss all four are lost once in a hundred times. */
+    /* We repeat the message that says whom we hear, so each peer gets four. At 30 % loss all four
+     * are lost once in a hundred times. */
     REPEATS = 3,
-    /* How long own events wait after a push, unless so many bytes do: 2 ms for each author of the
-     * last deliveries. So a node has at most 500 signatures a second to check, whoever publishes.
-     */
+    /* After a push, further own events wait 2 ms for each recently active author, or until
+     * GATHER_BYTES have gathered. Each push has one signature, so a receiver checks at most 500 a
+     * second, however many nodes write. */
     GATHER_MS = 2,
     GATHER_BYTES = 4 * PART_ROOM,
     GATHER_DELIVERIES = 64,
-    /* An author counts as selective for a while if so many of its events have reached another node
-     * and not us. Fewer are lost by chance. */
+    /* An author counts as "selective" (it pushes only to some nodes) for SELECTIVE_MS if this many
+     * of its events have reached another node but not us. Fewer could be chance. */
     SELECTIVE_EVENTS = 8,
     SELECTIVE_MS = 60000,
     /* New events larger than this are not pushed: peers learn of them in an exchange and pull
      * them. */
     PUSH_MAX = 8 * PART_ROOM,
-    /* Own events may be so large if each link has room. A pull would cost their author two signed
-     * digests, and a read from the store for each peer. */
+    /* The limit for a push of our own events if all links are fast. Letting each peer pull instead
+     * would cost us two signed digests and a read from the store. */
     ROOMY_PUSH_MAX = 128 * PART_ROOM,
     /* As PUSH_MAX, for the events of a selective author that go along with ours. */
     CAUSES_MAX = 32 * PART_ROOM,
-    /* A few former members count as not heard, for peers that do not know yet that they are out.
-     * Many would crowd the present members out of the list. */
+    /* Up to this many former members are listed as not heard, for peers that do not yet know that
+     * they are out. If there are more, we list none, since they would crowd out present members. */
     FORMER_LISTED = GOSSIP_SPREAD_IDS / 4,
 };
 
@@ -58,8 +59,9 @@ static const struct peer *listed(const struct gossip_node *node, size_t index)
     return peers->items[listed_count(node) == peers->count ? index : peers->current[index]];
 }
 
-/* Whether to list the peers that we hear. At a tie, is_remote() understands the other list only if
- * that has the former members. */
+/* Whether to send the list of peers that we hear, because it is shorter than the list of those that
+ * we miss. At a tie we do so if former members are left out, since the receiver's is_remote() would
+ * misjudge the other list. */
 static bool hears_few(const struct gossip_node *node, size_t heard)
 {
     return 2 * heard < listed_count(node) + (listed_count(node) != node->peers.count);
@@ -105,7 +107,8 @@ static void check_missed(struct gossip_node *node, const struct spread_peer *tel
 {
     bool has_news = teller->hears_only;
 
-    /* After a death, hundreds of peers name the node that we miss too. */
+    /* Skip the loop below if the teller misses only nodes that we miss too. After a death, hundreds
+     * of peers send such a message. */
     for (size_t i = 0; i < teller->id_count && !has_news; i++) {
         uint32_t number = peers_find_node(&node->peers, teller->ids + i * GOSSIP_ID_SIZE);
 
@@ -183,7 +186,8 @@ int spread_prune(struct gossip_node *node, uint32_t number, const struct wire_ru
 {
     uint32_t author = authors_find(&node->authors, part->author);
 
-    /* An author pushes to all peers that it hears and ignores prunes. */
+    /* Answer only the last part of a run, and never the author itself, which pushes to all its
+     * peers whatever they say. */
     if (author == NO_AUTHOR || part->offset + part->data.size != part->size ||
         memcmp(node->authors.items[author]->stored.key, node->peers.items[number]->certificate.key,
                GOSSIP_KEY_SIZE) == 0)
@@ -250,7 +254,8 @@ void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOS
 
         if (peer->state == GOSSIP_PEER_ALIVE && !presence_peer_hears(&peer->spread, informant) &&
             memcmp(peer->certificate.node, informant, GOSSIP_ID_SIZE) != 0) {
-            peer->spread.told = UINT64_MAX; /* Differs from each set, so we tell it again. */
+            /* This matches no set of peers, so spread_time() sends the message again. */
+            peer->spread.told = UINT64_MAX;
             peer->spread.has_news = true;
         }
     }
@@ -318,8 +323,9 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
 
     if (record == NULL)
         return GOSSIP_OK;
-    /* While many nodes start, most are apart, and each certificate would cross each link. Exchanges
-     * run at full pace then. */
+    /* Do not pass on others' certificates that are old, or while nodes are starting. Most nodes
+     * have not met then, so each certificate would cross every link, and frequent exchanges spread
+     * them anyway. */
     if (record->type == GOSSIP_SIGNED_CERTIFICATE && source != NO_PEER &&
         (!is_new || node->now_ms < node->pace.alert_ms))
         return GOSSIP_OK;
@@ -402,7 +408,7 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
     return count == 0 ? GOSSIP_OK : serve_push(node, number, first, limit, receivers, count);
 }
 
-/* How many authors the last deliveries are by, one bit for each. */
+/* Estimates how many different authors wrote the last deliveries, with a mask of 64 bits. */
 static unsigned active_authors(const struct gossip_node *node)
 {
     uint64_t seen = 0;

@@ -26,7 +26,8 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t peer, stru
  * that it need not push more events of that author. NOMEM. */
 int spread_prune(struct gossip_node *node, uint32_t peer, const struct wire_run_part *part);
 
-/* An event of another author waits for this author's events up to seq, and we have to ask. */
+/* Call this when another member's event depends on this author's events up to seq, which were not
+ * pushed to us. An author that does this often counts as "selective": see push_causes(). */
 void spread_note_missed(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
 
 /* An exchange with peer begins. Tells the peer again whom we hear, if that is still to be repeated.

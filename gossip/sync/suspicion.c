@@ -11,8 +11,8 @@
 #include "gossip/sync/addresses.h"
 
 enum {
-    /* Nobody asks about a peer before it has missed two exchanges. So what the peer has said within
-     * this time came after the doubt began. */
+    /* We vouch for a peer without probing if we have heard it within this time. The asker has
+     * already missed it twice, so our news is newer than its doubt. */
     FRESH_PERIODS = 2,
     WITNESSES = 3,
     /* Several peers often fall silent together. We wait this long, to ask about all of them in one
@@ -21,8 +21,8 @@ enum {
     ASKED_AT_ONCE = 32,
 };
 
-/* Collects the ids of the peers under this suspicion, as many as fit into one message. The others
- * are then asked about them, so it ends. */
+/* Collects the ids of the peers in this state of suspicion, as many as fit into one message, and
+ * resets their state, since the caller now asks about them. */
 static size_t collect(struct gossip_node *node, enum suspicion suspicion,
                       uint8_t ids[ASKED_AT_ONCE][GOSSIP_ID_SIZE])
 {
@@ -121,7 +121,8 @@ void suspicion_refute(struct gossip_node *node, struct peer *peer, const struct 
 {
     if (peer->state != GOSSIP_PEER_SILENT)
         return;
-    /* Versions that cannot search for records vouch first, and ask the peer afterwards. */
+    /* Old versions vouch without probing first. Remember the teller as long as we have only such
+     * guesses. */
     if (peer->presence.vouched_ms == 0 || peer->presence.guesser != NULL)
         peer->presence.guesser = peer_can(teller, CAN_PROBE_BEFORE_VOUCHING) ? NULL : teller;
     peer->presence.vouched_ms = node->now_ms;
@@ -199,7 +200,8 @@ static int judge(struct gossip_node *node, uint32_t number)
     }
     if (peer->has_left)
         return GOSSIP_OK;
-    /* In an idle cluster the first word can end before a report has newer news. */
+    /* Only an early vouch has run out. In an idle cluster that can happen before the first report
+     * comes, so we ask for probes once more before we warn. */
     if (peer->presence.vouched_ms != 0 && presence_is_vouched_early(node, peer)) {
         suspicion_confirm(node, peer);
         return judge(node, number);

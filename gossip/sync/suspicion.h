@@ -19,14 +19,16 @@ void suspicion_begin(struct gossip_node *node, struct peer *peer);
 /* We no longer hear a peer. Asks others about it again; the notice waits for their answers. */
 void suspicion_confirm(struct gossip_node *node, struct peer *peer);
 
-/* The neighbour that had reported on a peer has lost it. Earlier word of others counts no more. */
+/* Call this when the neighbour that had reported on peer has lost it. Forgets earlier vouches, and
+ * asks for new probes if the verdict is still open. */
 void suspicion_renew(struct gossip_node *node, struct peer *peer);
 
 /* Another node hears a peer that we do not hear, and has told us its address. */
 void suspicion_refute(struct gossip_node *node, struct peer *peer, const struct peer *teller);
 
-/* The old node on whose word alone a peer that has just fallen silent counts as heard, or NO_PEER.
- * Ask it again, and call suspicion_renew() if it no longer hears the peer. */
+/* Versions before 0.4.0 vouch for a peer without probing it first. Returns such a node if its vouch
+ * alone keeps a newly lost peer counted as heard; else NO_PEER. Ask it again, and call
+ * suspicion_renew() if it no longer hears the peer. */
 uint32_t suspicion_guesser(const struct gossip_node *node, const struct peer *peer);
 
 /* asker wants to know where other is. Returns whether we have just heard other, so that we may say

@@ -169,7 +169,8 @@ enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t number, stru
         result = answer(node, number, tree.exchange, &differing, &comparison);
     if (result >= 0)
         result = compare_authors(node, number, tree.exchange, &shown, false, &comparison);
-    /* If a pull is open and brings anything, the next exchange follows at once. */
+    /* Do not begin a second pull. If the open one brings anything, another exchange follows at once
+     * and finds the rest. */
     if (result >= 0 && !node->peers.items[number]->pull.open &&
         !node->peers.items[number]->pull.is_kept)
         result = pull_begin(node, number, comparison.needs, comparison.need_count, NULL, 0);

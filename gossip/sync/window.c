@@ -199,7 +199,7 @@ int window_collect(struct window *window, struct offer *offer, size_t events, si
     if (offer->want->last < last)
         last = offer->want->last;
     if (offer->want->first > last || offer->want->first <= author->stored.floor) {
-        offer->next = 1; /* Nothing is held. */
+        offer->next = 1; /* We hold none of the wanted events, so the offer stays empty. */
         return GOSSIP_OK;
     }
     offer->next = offer->want->first;
@@ -228,7 +228,8 @@ static int offer_begin(struct offer *offer)
     uint64_t start = first - (first - 1) % GOSSIP_SEAL_EVERY;
     int result;
 
-    if (first == author->saved + 1) { /* The state before this batch is in memory. */
+    /* The offer begins right after the last saved event, whose state we have in memory. */
+    if (first == author->saved + 1) {
         offer->unsealed = author->saved_unsealed;
         memcpy(offer->previous, author->saved_hash, GOSSIP_HASH_SIZE);
         return GOSSIP_OK;

@@ -30,7 +30,7 @@ struct event_facts {
     const uint8_t *bytes; /* The event's part of a run's stream; NULL: not kept in memory. */
     const uint8_t *seal;  /* NULL: the event has no seal, or it was not kept. */
     uint8_t hash[GOSSIP_HASH_SIZE];
-    uint32_t size; /* In the stream. */
+    uint32_t size; /* The event's size in the stream of a run. */
     uint32_t body_size;
     bool is_sealed; /* The event has a seal, or something else proves it: a run may end here. */
 };
@@ -73,7 +73,7 @@ struct slice {
 
 struct window {
     struct gossip_node *node;
-    const struct route *route; /* Stands before each part; NULL: nothing does. */
+    const struct route *route; /* The header for each part, if others must forward it; else NULL. */
     struct offer offers[GOSSIP_WANTS_MAX];
     size_t offer_count;
     struct signed_record *witnesses[GOSSIP_WANTS_MAX]; /* Proofs in place of missing seals. */
@@ -83,7 +83,7 @@ struct window {
     size_t slice_capacity;
     struct arena kept;
     size_t kept_bytes;
-    size_t read_bytes; /* What the store has shown. */
+    size_t read_bytes; /* Bytes read from the store for this answer. */
     bool more;
 };
 

@@ -27,7 +27,8 @@ static bool is_before(const struct gossip_entry *entry, const uint8_t *from, siz
     return bytes_compare(entry->key, entry->key_size, from, size) < 0;
 }
 
-/* Moves at to from. Returns whether the copy has so many entries from there on, or all. */
+/* Moves ahead->at to the first cached entry at or after from. Returns whether the cache holds the
+ * next count entries of the table, or all that are left. */
 static bool find(struct ahead *ahead, const uint8_t *from, size_t size, size_t count)
 {
     while (ahead->at > 0 && !is_before(&ahead->entries[ahead->at - 1], from, size))
@@ -56,7 +57,8 @@ static int scan(struct gossip_table *base, uint32_t space, const uint8_t *from, 
     return ahead->table->ops->scan(ahead->table, space, from, size, visit, context);
 }
 
-/* A zero byte follows each key: with it, that is the least greater key. */
+/* Copies an entry into the cache. We put a zero byte behind its key: with that byte it is the next
+ * possible key, at which a scan can go on. */
 static int copy_entry(void *context, const struct gossip_entry *entry)
 {
     struct ahead *ahead = context;
@@ -85,7 +87,8 @@ int ahead_read(const struct gossip_node *node, struct ahead **ahead, const char 
     struct ahead *copy = *ahead;
     int result;
 
-    /* While both sides are in use, entries move and the marks stay. */
+    /* Do not cache while a patch is being applied (side > 1). Entries then change although the
+     * marks do not, so we could not tell that the cache is stale. */
     if (!node->floor.exists || kept.side > 1 || count <= ENTRIES_NEEDED ||
         (is_fresh(node, copy) && find(copy, (const uint8_t *)key, strlen(key), ENTRIES_NEEDED)))
         return GOSSIP_OK;

@@ -6,9 +6,11 @@
 #include "gossip/base/array.h"
 #include "gossip/base/bytes.h"
 
-enum { BLOCK_ITEMS_MAX = BLOCK_MAX / 2 }; /* Each has two lengths. */
+/* Each item takes at least two bytes, for its two lengths. */
+enum { BLOCK_ITEMS_MAX = BLOCK_MAX / 2 };
 
-/* The block has the items after before, up to last. */
+/* The filter of one block. The block holds the items that are greater than `before`, up to and
+ * including `last`. */
 struct block_filter {
     uint16_t last_size;
     uint16_t before_size;
@@ -16,7 +18,8 @@ struct block_filter {
     uint8_t bytes[]; /* last, before, and the hashes. */
 };
 
-/* FNV-1a. A writer who makes names collide gains only what a lookup costs without filters. */
+/* FNV-1a. It need not resist attacks: colliding names only make a lookup as slow as it is without
+ * filters. */
 uint16_t block_filter_hash(const struct item *item)
 {
     uint64_t hash = 0x811c9dc5;

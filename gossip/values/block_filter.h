@@ -1,7 +1,8 @@
 /*
- * Filters that spare a lookup the blocks of a segment that lack its name. The name of an item is
- * what stands before its first zero byte. A filter has 16 bits of a hash of each name in one block,
- * so it is wrong about once in 600 times, and then only costs a read.
+ * Filters that let a lookup skip the blocks of a segment that cannot have its name, much as Bloom
+ * filters do. The name of an item is what stands before its first zero byte. A filter holds a
+ * 16-bit hash of each name in one block. It gives a false match about once in 600 times, which only
+ * costs a read.
  *
  * A block gets its filter when it is first read. Filters are never saved.
  */
@@ -10,19 +11,20 @@
 
 #include "gossip/values/segment.h"
 
-/* Those of one segment, in the order of their blocks. All zero: none. */
+/* The filters of one segment, in the order of their blocks. All zero: none. */
 struct block_filters {
     struct block_filter **items;
     size_t count;
     size_t capacity;
-    size_t bytes; /* Of memory. */
+    size_t bytes; /* The memory that they take. */
 };
 
 enum filter_answer { FILTER_UNKNOWN, FILTER_LACKS, FILTER_MAY_HAVE };
 
 uint16_t block_filter_hash(const struct item *item);
 
-/* Whether the first item that is not less than from has its name. hash is that of from. */
+/* Whether a seek to from could find an item with the same name as from. hash is
+ * block_filter_hash(from). UNKNOWN: that block has no filter yet. */
 enum filter_answer block_filters_ask(const struct block_filters *filters, const struct item *from,
                                      uint16_t hash);
 

@@ -3,17 +3,17 @@
 #include <stdlib.h>
 
 enum {
-    BITS_BYTES_MAX = 2 << 20, /* For 16 million events. */
+    BITS_BYTES_MAX = 2 << 20, /* At one bit each, enough for 16 million events. */
     SKIPPED_AT_ONCE = 4096,
     READ_AT_ONCE = 64,
     READ_BYTES = 65536,
 };
 
 struct deferred_author {
-    uint8_t *bits; /* One for each event from first on. */
+    uint8_t *bits; /* Marks the deferred events: one bit for each seq from first on. */
     uint64_t first;
-    uint64_t next; /* The bits from here */
-    uint64_t end;  /* up to here are still to be looked at. */
+    uint64_t next; /* The first bit that is still to be read. */
+    uint64_t end;  /* Where the bits to be read end. */
 };
 
 void deferred_clear(struct deferred *deferred)

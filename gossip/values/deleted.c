@@ -7,7 +7,7 @@
 
 enum { STRETCHES_MAX = 1024 };
 
-/* No key from the first up to the second has a value. The second may have one. */
+/* A range of keys without a value: it includes from, and ends just short of before. */
 struct keys {
     char from[GOSSIP_VALUE_KEY_MAX + 1];
     char before[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: there is no end. */
@@ -18,7 +18,9 @@ struct keys {
 struct deleted {
     struct keys *items[STRETCHES_MAX]; /* Ascending. */
     size_t count;
-    uint64_t version; /* A cut, or a peer, can bring values back without an event. */
+    /* Tells when the stretches are outdated, since a cut or a peer can bring values back without an
+     * event. */
+    uint64_t version;
 };
 
 static void drop(struct deleted *deleted, size_t index)
@@ -77,7 +79,7 @@ static void set_key(char to[GOSSIP_VALUE_KEY_MAX + 1], const char *key)
     memmove(to, key == NULL ? "" : key, key == NULL ? 1 : strlen(key) + 1);
 }
 
-/* Without room, the stretch with the fewest keys goes. */
+/* Inserts a stretch. If the list is full, first drops the stretch with the fewest keys. */
 static int insert(struct deleted *deleted, const struct keys *keys)
 {
     struct keys *copy = malloc(sizeof(*copy));

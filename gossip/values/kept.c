@@ -5,11 +5,12 @@
 
 #include "gossip/base/array.h"
 
-/* No excerpt is as short as a tombstone. Each applied event may change a page of its own. */
+/* A tombstone is recognised by its size, since no excerpt is that short. A patch is applied in
+ * small steps, because each event may dirty another page of the database. */
 enum { TOMBSTONE_SIZE = 1, APPLIED_AT_ONCE = 64, APPLIED_BYTES = 65536 };
 
-/* As stored: the number of users in a byte, and the links of the user that is farthest from the
- * seal. */
+/* The links to one seal, as stored: a byte that counts the kept events which use them, and then the
+ * links of the event that is farthest from the seal. */
 struct shared_links {
     uint8_t key[LINKS_KEY_SIZE];
     struct writer blob;
@@ -36,7 +37,8 @@ struct kept kept_spare(const struct gossip_node *node)
     return other_side(kept_of(node));
 }
 
-/* A node without a network does not sweep, so it would leave a patch behind. */
+/* A taken floor is stored as a patch if we keep events already. A node without a transport stores
+ * it whole, because it never runs the sweep that applies a patch. */
 struct kept kept_taken(const struct gossip_node *node)
 {
     return node->floor.marks.kept > 0 && node->options.transport != NULL
@@ -114,7 +116,7 @@ static int next_place(struct kept kept, const char *key, struct place *place)
         struct place from = *place;
 
         if (from.size > 0)
-            from.bytes[from.size++] = UINT8_MAX; /* Past its chunks. */
+            from.bytes[from.size++] = UINT8_MAX; /* Skip all chunks of the blob at this place. */
         found = seek(kept, &from, place);
         if (found > 0 && place_compare(place, &from) <= 0)
             return GOSSIP_ERR_DAMAGED;
@@ -370,7 +372,8 @@ static int move_events(struct kept_changes *changes, struct writer *blob)
     return result;
 }
 
-/* The links go first, with their counts, so that the events can follow without them. */
+/* Moves all shared links first, with their counts of users. The events can then be moved without
+ * touching any links. */
 int kept_apply_patch(struct kept_changes *changes)
 {
     struct writer blob = {0};

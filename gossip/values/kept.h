@@ -22,7 +22,8 @@ enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
 /* The bytes that an excerpt and its place add to an event, about. */
 enum { WEIGHT_OF_PROOF = 250 };
 
-/* One of the two sides of a table. */
+/* The table has two "sides" for kept events: one in use, and a spare on which a new floor is
+ * gathered. This names one of them. */
 struct kept {
     struct gossip_table *table;
     uint32_t side;
@@ -71,7 +72,7 @@ struct shared_links;
 struct kept_changes {
     struct kept kept;
     struct table_changes table;
-    int64_t growth; /* Of the number of events. */
+    int64_t growth; /* By how much the number of kept events changes. */
     uint64_t sum;   /* The growth of floor_marks.sum. */
     struct shared_links *links;
     size_t link_count;
@@ -96,7 +97,8 @@ int kept_add_tombstone(struct kept_changes *changes, const struct place *place);
 /* Moves a part of the patch to the side of changes. Returns 1, or 0 if the patch was empty. */
 int kept_apply_patch(struct kept_changes *changes);
 
-/* Stores an event that was read anew, if it names many authors. Its bytes are used up. */
+/* Stores an event that was read once more, in packed form, if it names many authors. The event's
+ * bytes are invalid afterwards. */
 int kept_repack(struct kept_changes *changes, struct kept_event *event);
 
 /* Completes changes->table. */

@@ -12,7 +12,7 @@
 #include "gossip/values/sorted_set.h"
 
 enum {
-    /* A large event counts as one more for each so many bytes, because it takes longer to read. */
+    /* Work is measured in "weight": 1 for each event, and 1 more for each this many bytes of it. */
     BYTES_PER_EVENT = 1024,
     /* Events that are read between two batches: a few milliseconds. */
     SLICE_MAX = 2048,
@@ -29,8 +29,9 @@ struct key_index {
     size_t passed;          /* The weight of the events that were delivered while not current. */
     bool is_current;        /* All delivered events are listed. */
     bool is_wanted;
-    bool is_damaged; /* A reader was told so. No work is left that could end the node. */
-    bool is_listed;  /* A program has listed keys, so deleted is kept up. */
+    /* A reader has got DAMAGED. Background work then stops, since its error would end the node. */
+    bool is_damaged;
+    bool is_listed; /* A program has listed keys, so we maintain the cache of deleted keys. */
     struct deleted *deleted;
     struct ahead *ahead;
     struct writer deletes; /* The keys of deletes in the batch, each with its zero byte. */
@@ -137,7 +138,8 @@ static int open_set(struct gossip_node *node)
     return GOSSIP_OK;
 }
 
-/* Whether a delete leaves no value is found out when the batch is saved. */
+/* Keeps the cache of deleted keys up to date. A put takes its key out at once. A delete is only
+ * queued, and after the batch is saved we check whether it has left any value. */
 static int note_write(struct gossip_node *node, const struct frame *frame)
 {
     struct key_index *index = node->keys;
@@ -208,7 +210,7 @@ int key_index_note(struct gossip_node *node, const struct gossip_event_record *e
 
     if (index == NULL)
         return GOSSIP_OK;
-    /* Before the first event of a store there is nothing to catch up with. */
+    /* This is the store's first event, so an empty index is complete. */
     if (event->delivery == 1 && index->set == NULL) {
         int error = open_set(node);
 
@@ -437,7 +439,8 @@ struct tally {
     uint64_t sum;
 };
 
-/* 0 for an item that may have expired. */
+/* The hash of an item, or 0 if its event is pruned or cut. The index may or may not still list such
+ * an event, so it must not affect the sum. */
 static uint64_t hash_of(const struct gossip_node *node, const struct item *item)
 {
     static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];

@@ -58,7 +58,8 @@ int manifest_load(struct manifest *manifest, struct gossip_table *table)
     int found =
         table->ops->scan(table, SPACE_MANIFEST, name, sizeof(name), take_manifest, manifest);
 
-    /* If only the manifest is lost, new segments would get the numbers of old blocks. */
+    /* Blocks without a manifest mean damage. If we took the index for empty, new segments would
+     * reuse the numbers of those blocks. */
     if (found == 0)
         found = table->ops->scan(table, SPACE_BLOCKS, name, 0, refuse_block, NULL);
     return found < 0 ? found : GOSSIP_OK;

@@ -9,7 +9,7 @@
 
 enum {
     MERGED_AT_ONCE = 8,
-    LEVELS = 16, /* The last one takes 8^15 flushes. */
+    LEVELS = 16, /* Enough for ever: it takes 8^15 flushes to reach the last level. */
     /* Room for what each level has at rest, and for the flushes during a long merge. */
     SEGMENTS_MAX = 12 * LEVELS,
 };
@@ -24,7 +24,7 @@ struct segment {
     uint64_t number;
     unsigned level;
     enum segment_state state;
-    uint64_t mark; /* Of the last flush whose items it has. */
+    uint64_t mark; /* The mark of the newest flush whose items are in this segment. */
 };
 
 struct manifest {

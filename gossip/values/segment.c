@@ -145,7 +145,8 @@ bool segment_is_near(const struct segment_reader *reader, const struct item *fro
            item_compare(from, &reader->last) <= 0;
 }
 
-/* Whether the reader's block has the place of from. If so, the reader is not past that place. */
+/* Returns whether from falls into the block that the reader holds. If so, rewinds as needed, so
+ * that stepping forward finds it. */
 static bool approach(struct segment_reader *reader, const struct item *from)
 {
     if (segment_is_near(reader, from))

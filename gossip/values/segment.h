@@ -26,11 +26,12 @@ enum {
     SPACE_LASTS = 5,       /* By author: its event at the floor, in a struct anchor. */
     SPACE_AUDITS = 6,      /* By member: the state in which we last compared values. */
     SPACE_LASTS_AGAIN = 7, /* A copy of SPACE_LASTS, for a recovery. */
-    SPACE_KEPT = 8,        /* And 9. By place: excerpts. */
-    SPACE_LINKS = 10,      /* And 11. By author and seal: the links that these excerpts share. */
+    SPACE_KEPT = 8,        /* The excerpts of kept events, by place. The second side is 9. */
+    /* The links that those excerpts share, by author and seal. The second side is 11. */
+    SPACE_LINKS = 10,
     SPACE_ARRIVALS = 12,   /* When events have arrived. */
     SPACE_TTL = 13,        /* By time: when to look at a value that expires. */
-    SPACE_REFERENCES = 20, /* By index: the twin of a reference, for a recovery. */
+    SPACE_REFERENCES = 20, /* A second copy of each reference, by index, for a recovery. */
     SPACE_RECOVERY = 32,   /* Up to 63. Empty, except during a recovery. */
 };
 
@@ -82,7 +83,7 @@ struct segment_reader {
     uint64_t segment;
     struct item item;   /* The item that was found. */
     struct item sought; /* There is no item from here to just before item. */
-    struct item last;   /* Of the block. */
+    struct item last;   /* The last item of the block. */
     size_t offset;
     size_t size; /* 0: there is no block. */
     uint8_t block[BLOCK_MAX];
@@ -98,8 +99,9 @@ int segment_seek_after(struct segment_reader *reader, struct gossip_table *table
 /* Whether a seek would only have to go forward in the reader's block. */
 bool segment_is_near(const struct segment_reader *reader, const struct item *from);
 
-/* Move to the repeated item with which the block begins; to the next item of the block. false:
- * there is none, or the block is damaged. No seek may follow. */
+/* segment_rewind() goes to the block's first item, which repeats the last of the block before.
+ * segment_step() goes to the next item. Both return false if there is none, or the block is
+ * damaged. Do not seek with the reader afterwards. */
 bool segment_rewind(struct segment_reader *reader);
 bool segment_step(struct segment_reader *reader);
 

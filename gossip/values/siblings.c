@@ -8,7 +8,8 @@
 #include "gossip/values/stretches.h"
 #include "gossip/values/kept.h"
 
-/* siblings_find_over() goes back one by one over so many writes, and then by halves. */
+/* siblings_find_over() tries this many of the newest writes one by one, and then bisects the
+ * rest. */
 enum { NEWEST_TRIED = 32 };
 
 /* A walk over the events of one key that count and that a clock covers. */
@@ -17,7 +18,7 @@ struct walk {
     const char *key;
     const struct gossip_vclock *clock;
     struct keyed_event event; /* Where the walk stands; seq 0: nowhere. */
-    struct beside beside;     /* Of that event. */
+    struct beside beside;     /* The values that this event does not replace. */
     struct siblings *found;   /* Gets a copy of each event that is read; or NULL. */
 };
 
@@ -40,7 +41,8 @@ static int siblings_add(struct siblings *siblings, const struct keyed_event *eve
     return GOSSIP_OK;
 }
 
-/* Without memory there is no copy, and the caller reads the event again. */
+/* Caches the event that was just read, for a caller that wants its data. Lack of memory is no
+ * error: the caller then reads the event again. */
 static void keep_last(struct siblings *siblings, struct gossip_dot dot, const struct frame *frame)
 {
     struct writer *fields;
@@ -177,8 +179,9 @@ static bool names_all(const struct beside *beside, const struct beside *names)
     return true;
 }
 
-/* Goes back from an event that has all these names, to the first one that does not. Returns 1 or
- * 0. */
+/* The walk stands at an event whose field beside has all these names. Goes back to the first event
+ * that lacks one of them, and uses the cache of stretches to jump. Returns 1, or 0 if there is
+ * none. */
 static int walk_back_past(struct walk *walk, struct beside *names)
 {
     struct gossip_dot start = walk->event.dot;
@@ -390,7 +393,8 @@ int siblings_find_sole(struct gossip_node *node, const char *key, const struct g
     struct place place;
     int found;
 
-    /* The floor comes first: to look at a key twice, the index would read a block anew. */
+    /* Check the floor before the index. In the other order, a key with kept values would be sought
+     * in the index twice, which reads a block again. */
     if (node->floor.exists) {
         place_make(key, least, 0, &place);
         found = kept_next_place(key_index_kept(node), &place);
@@ -493,9 +497,9 @@ int siblings_find_over(struct gossip_node *node, const char *key, struct gossip_
     return found;
 }
 
-/* Names the unknown events of one author, from the walk's event backwards. An unknown event can lie
- * before known ones if they all spare it: the copies of two branches are written in turns. Returns
- * 1 if there is no room, else 0. */
+/* Adds to beside the events of one author that the writer did not know, going backwards. We cannot
+ * stop at the first known event: after a fork, copies of two branches alternate, so known events
+ * may spare an older unknown one. Returns 1 if beside is full, else 0. */
 static int name_unknown(struct walk *walk, siblings_knowledge *knowledge, void *context,
                         struct beside *beside)
 {

@@ -65,9 +65,9 @@ int siblings_count_with(struct gossip_node *node, const char *key, struct gossip
 typedef bool siblings_test(const struct gossip_node *node, const void *context,
                            const struct keyed_event *write, uint64_t seq);
 
-/* Looks for a write of key that passes test, and would replace the event with this dot and hash if
- * that counted. Copies are left out. Of an author with many such writes it tries the newest, the
- * oldest and a few in between. Returns 1 or 0. */
+/* Looks for a write of key that has seen the event with this dot and hash, and would have replaced
+ * it if it were not cut. The write must pass test, and must not be a copy. Of an author with many
+ * such writes, tries only the newest, the oldest and a few between. Returns 1 or 0. */
 int siblings_find_over(struct gossip_node *node, const char *key, struct gossip_dot dot,
                        const uint8_t hash[BESIDE_HASH_SIZE], siblings_test *test,
                        const void *context);

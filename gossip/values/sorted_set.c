@@ -27,15 +27,16 @@ struct recent {
 struct sorted_set {
     struct gossip_table *table;
     struct manifest manifest;
-    struct segment_reader *readers[SEGMENTS_MAX]; /* Beside the manifest's segments, or NULL. */
-    struct block_filters filters[SEGMENTS_MAX];   /* Likewise. */
+    /* One for each segment of the manifest; NULL until needed. */
+    struct segment_reader *readers[SEGMENTS_MAX];
+    struct block_filters filters[SEGMENTS_MAX]; /* The filters for each segment of the manifest. */
     struct arena arena;
     struct recent *recent;
     size_t count;
     size_t sorted; /* So many at the start of recent are in order. */
     size_t capacity;
-    /* No item lies from sought up to found, which is one or item_end. Its size is 0 after a change.
-     * A listing asks for each item three times. */
+    /* Caches the last seek, since a listing asks for each item three times. found is the first item
+     * at or after sought, or item_end. Its size is 0 when the cache is invalid. */
     struct item sought;
     struct item found;
 };
@@ -140,8 +141,8 @@ static bool has_room_for_filters(const struct sorted_set *set)
     return bytes < FILTERS_BYTES_MAX;
 }
 
-/* Seeks in the manifest's segment at index, and returns 1. With the hash of from's name it may
- * return 0 instead, if it would find an item with another name. */
+/* Seeks in the manifest's segment at index, and returns 1. If hash is given and a filter shows that
+ * the segment lacks from's name, returns 0 without reading. */
 static int seek_in(struct sorted_set *set, size_t index, const struct item *from,
                    const uint16_t *hash)
 {
@@ -254,7 +255,8 @@ static int commit(struct sorted_set *set, const struct manifest *next,
 
 bool sorted_set_may_flush(const struct sorted_set *set)
 {
-    return set->manifest.count < SEGMENTS_MAX - LEVELS; /* Each level may begin a merge. */
+    /* Leave room for one merge at each level. */
+    return set->manifest.count < SEGMENTS_MAX - LEVELS;
 }
 
 static int write_recent(struct sorted_set *set, struct manifest *next,
@@ -326,7 +328,7 @@ void sorted_set_expire(struct sorted_set *set, uint64_t mark)
 {
     set->found.size = 0;
     if (full_level(&set->manifest) < LEVELS)
-        return; /* A merge must keep its segments. */
+        return; /* A merge may be under way, and needs its input segments. */
     for (size_t i = 0; i < set->manifest.count; i++) {
         if (set->manifest.segments[i].mark <= mark)
             set->manifest.segments[i].state = SEGMENT_DEAD;

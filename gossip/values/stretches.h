@@ -9,8 +9,8 @@
 #include "gossip/state/state.h"
 
 struct stretch {
-    uint8_t id[GOSSIP_HASH_SIZE]; /* Stands for the key, the author and the names. */
-    uint64_t first;               /* Seqs; both 0: none is known. */
+    uint8_t id[GOSSIP_HASH_SIZE]; /* A hash of the key, the author and the names. */
+    uint64_t first;               /* The first and last seq; both 0 if no stretch is known. */
     uint64_t last;
 };
 
