@@ -18,6 +18,7 @@
 #include "cmd/client/files.h"
 #include "cmd/server/api/api.h"
 #include "gossip/base/crypto.h"
+#include "gossip/library/host.h"
 #include "store/base/lock.h"
 
 enum {
@@ -404,8 +405,10 @@ static enum exit_code write_response(const struct ask *ask, const struct api_res
     return output_finish(&output, code);
 }
 
-static enum exit_code ask_files(const struct ask *ask, struct files *files)
+static enum exit_code ask_files(const struct ask *ask, const struct directory *directory,
+                                struct files *files)
 {
+    bool has_cluster_key = faccessat(directory->descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0;
     struct api_argument arguments[ASK_ARGUMENTS_MAX + 2] = {
         {"colour", wants_colour(ask) ? "1" : "0", 1}};
     size_t count = 1;
@@ -418,8 +421,11 @@ static enum exit_code ask_files(const struct ask *ask, struct files *files)
                                                    strlen(ask->arguments[i].value)};
     if (ask->wants_complete)
         arguments[count++] = (struct api_argument){"complete", "1", 1};
-    if (api_create(&(struct api_options){.gossip = files->gossip, .identity = files->identity},
-                   &api) < 0) {
+    if (api_create(
+            &(struct api_options){.gossip = files->gossip,
+                                  .identity = files->identity,
+                                  .has_not_joined = !has_cluster_key && host_is_new(files->gossip)},
+            &api) < 0) {
         complain("no memory to open the node's files; free some and try again");
         return EXIT_MEMORY;
     }
@@ -490,7 +496,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
         }
         code = files_open(&directory, &locked, &files);
         if (code == EXIT_OK) {
-            code = ask_files(ask, &files);
+            code = ask_files(ask, &directory, &files);
             files_close(&files);
             break;
         }

@@ -160,6 +160,11 @@ size_t host_alarm_count(const struct gossip *gossip)
     return gossip->node->revocations.alarms;
 }
 
+bool host_is_new(const struct gossip *gossip)
+{
+    return gossip->node->readiness.stage == FILL_NEW && gossip->node->authors.count == 1;
+}
+
 bool host_is_early(const struct gossip *gossip)
 {
     return readiness_is_early(gossip->node);

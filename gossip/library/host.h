@@ -47,6 +47,9 @@ int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
  * others. Errors as of the store. */
 int host_found_cluster(struct gossip *gossip);
 
+/* Whether the node has never had all values, and holds no event of another author. */
+bool host_is_new(const struct gossip *gossip);
+
 /* Whether the node was told to leave, and has not written its last event yet. */
 bool host_is_leaving(const struct gossip *gossip);
 

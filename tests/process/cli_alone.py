@@ -11,7 +11,7 @@ import shutil
 import sys
 import unittest
 
-from fixture import NO, OK, OWN_ADDRESS, PATIENCE, TIMED_OUT, Connection, wait_until
+from fixture import NO, NO_NODE, OK, OWN_ADDRESS, PATIENCE, TIMED_OUT, Connection, wait_until
 from members import MembersFixture
 
 ALONE = "--join", OWN_ADDRESS.replace(":0", ":9"), "--alone-after", "1ms"
@@ -54,6 +54,9 @@ class AloneTest(MembersFixture):
         self.do("a", "put", "k", "v")
         self.down("a")
         self.init("b", cluster=self.key)
+        for verb in "get", "keys", "view":
+            self.check(self.call("b", verb, "--complete", "k"), NO_NODE, out=b"", err="never had all values")
+            self.assertIn("has not caught up", self.call("b", verb, "k").err)
         self.up("b", "--join", self.running["a"].address, "--alone-after", "1ms")
         for verb, code in ("get", NO), ("keys", OK), ("view", OK):
             result = self.call("b", verb, "k")

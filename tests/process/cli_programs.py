@@ -185,7 +185,8 @@ class UsersTest(Fixture):
         self.share()
         reading = {"value", "keys", "view", "log", "watch", "wait", "clock", "relation", "peers", "members",
                    "status", "live", "start", "problems", "openapi.json", "/healthz", "/readyz", "/metrics"}
-        writing = {("post", "/v1/events"), ("put", "/v1/value"), ("put", "/v1/values"), ("delete", "/v1/value")}
+        writing = {("post", "/v1/events"), ("put", "/v1/value"), ("put", "/v1/values"), ("put", "/v1/values.json"),
+                   ("delete", "/v1/value")}
         for path, methods in json.load(self.request("a", "GET", "/v1/openapi.json"))["paths"].items():
             for method in methods:
                 reads = method == "get" and (path.removeprefix("/v1/") in reading or

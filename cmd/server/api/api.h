@@ -38,6 +38,7 @@ struct api_options {
      * /metrics does not show the store's calls. */
     const struct gossip_store *counted;
     const struct directory *directory; /* The node's files, for /metrics; may be NULL. */
+    bool has_not_joined; /* A stopped node that has yet to get the values of its cluster. */
     uint32_t payload_max;
     const struct join_list *joins; /* The nodes to join; may be NULL. */
     struct inviter *inviter;       /* NULL: requests about invitations are refused. */

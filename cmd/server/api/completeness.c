@@ -7,7 +7,7 @@ enum { DEFAULT_MS = 60000, EARLY_MS = 3000 };
 
 static bool is_complete(struct api *api)
 {
-    return health_poll_values(api->options.gossip);
+    return !api->options.has_not_joined && health_poll_values(api->options.gossip);
 }
 
 bool api_may_retry(struct api *api, const struct api_response *response)
@@ -37,7 +37,7 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
         return false;
     /* A view waits within its stream. At a new node it shows nothing for a moment, so its headers
      * wait as long, and then tell the truth about what follows. */
-    if (request->route->handle == api_handle_view)
+    if (request->route->handle == api_handle_view && api->options.transport)
         return may_wait && host_is_early(api->options.gossip) &&
                put_off(api, RETRY_AFTER_START, EARLY_MS, response);
     if (!api_is_set(request, "complete") || is_complete(api))

@@ -195,11 +195,6 @@ void api_handle_view(struct api *api, const struct subject *subject,
     view->quiet_ms = api_is_set(request, "no_renewals") ? HEARTBEAT_MS : QUIET_MS;
     if (error >= 0 && api_is_set(request, "no_renewals"))
         gossip_view_skip_renewals(view->view);
-    if (error >= 0 && view->wants_complete && !subject->transport &&
-        !health_poll_values(subject->gossip))
-        api_answer_error(response, 503, EXIT_NO_NODE,
-                         "the node has never had all values, and is not running",
-                         "start it with `gossip node`");
     if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
                          "copy it whole from a line `current`, or start without one");
