@@ -166,9 +166,10 @@ static bool is_jammed(const struct peer *peer)
     return peer->state == GOSSIP_PEER_ALIVE && (peer->holdings.flags & RECEIPT_IS_JAMMED) != 0;
 }
 
-/* Whether we may prune events that a present member lacks. A size limit always allows that. With a
- * jammed disk we may if the member is jammed too, or both would wait for each other. We also may if
- * only our neighbours hear the member, since they keep the events for it. */
+/* Whether we may prune events that a present member lacks. A size limit always allows that. A
+ * jammed disk allows it only if the member can take a floor, and then in two cases. The member is
+ * jammed too, so both would wait for each other. Or only our neighbours hear the member, and they
+ * keep the events for it. */
 static bool may_overtake(const struct slice *slice, const struct peer *peer)
 {
     return (slice->flags & PRUNE_FORCED) != 0 ||

@@ -21,7 +21,7 @@ enum prune_flag {
 /* The room that an event of this size takes in the store, about. */
 uint64_t prune_room_of(size_t size);
 
-/* Pauses pruning for ms, because a peer is reading our floor. */
+/* Pauses pruning for ms, while a peer reads our floor or we compare our values with a peer's. */
 void prune_wait(struct gossip_node *node, uint64_t ms);
 
 /* Prunes one slice, as gossip_prune() does; retention->keep_from stands for all readers. Errors as

@@ -20,7 +20,8 @@ struct raise {
     size_t capacity;
     /* For each author, the last seal up to which read_size has counted the events. */
     struct gossip_vclock sealed;
-    size_t values_max; /* The most values that one step may keep; 0: the default. */
+    /* The step is full when puts and floors together have this many entries; 0: the default. */
+    size_t values_max;
     /* To save room, also drop the puts that events above the floor have replaced. */
     bool is_thinning;
     size_t read_size; /* An estimate of the bytes that the step reads besides the pruned events. */

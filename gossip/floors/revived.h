@@ -27,9 +27,10 @@ struct recount {
     uint64_t sum;
 };
 
-/* Verifies a part of the kept events against their saved checksum. If our disk had lost a value, we
- * would take it for replaced and delete it everywhere. Returns 1 when all are verified, else 0.
- * Begins anew if the floor has moved. */
+/* Does one step of checking that no kept event is missing, by the saved sum of their places. If our
+ * disk had lost a value, we would take it for replaced and delete it everywhere. Returns 1 when all
+ * are found, 0 if steps are left, and DAMAGED if the sum differs. Begins anew if the floor has
+ * moved. */
 int revived_recount(struct gossip_node *node, struct recount *recount);
 
 /* Whether this node may write the delete now. */

@@ -21,8 +21,9 @@ uint32_t gossip_generation(const struct gossip *gossip)
     return keyring_generation(&gossip->node->keyring);
 }
 
-/* The rights for a key's new certificate. Only the cluster's key can give rights. So from a
- * certificate that a member has issued, we keep just the expiry. */
+/* The rights for a key's new certificate. Only the cluster's key can give rights. So if a member
+ * has issued this certificate, we look for another one from the cluster's key. Without one, we keep
+ * just the expiry. */
 static uint32_t rights_of(const struct gossip_node *node, const struct certificate *certificate)
 {
     struct certificate direct;
@@ -208,8 +209,8 @@ int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 
     if (cuts_key_is_evicted(node, key))
         return GOSSIP_OK;
-    /* Certify the members that this key has admitted with the cluster's key. Otherwise another
-     * eviction of the key, by a node that does not know them, would put them out. */
+    /* Give each member that this key has admitted a certificate from the cluster's key. Otherwise
+     * another eviction of the key, by a node that does not know them, would put them out. */
     for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != NULL; i++) {
         const struct peer *peer = node->peers.items[i];
 
