@@ -486,11 +486,14 @@ class Remote(Threaded):
                 target = _target("/v1/wait", timeout_ms=poll_timeout_ms(min(left, WAIT_SLICE_S)),
                                  **{"for": b"caught-up" if token is None else None})
                 try:
-                    yield from self._fetch("wait", "GET", target, token or b"")
+                    answer = yield from self._fetch("wait", "GET", target, token or b"")
                 except TimedOut:
                     if left <= WAIT_SLICE_S:
                         return reply.set(False)
                 else:
+                    if "without" in answer:
+                        self._log(logging.WARNING, "it has caught up without members that do not answer "
+                                  "this node: " + ", ".join(answer["without"]))
                     self.moment += 1
                     return self.answer_once_shown(reply, True, None)
 

@@ -319,8 +319,10 @@ class Node(BaseNode):
         return await self._wait(encode(token, "token"), seconds_of(timeout))
 
     async def _wait(self, token: bytes | None, seconds: float) -> bool:
+        # While a member is off, the node may use all of the time before it says that it has caught up.
+        limit = seconds + ANSWER_S if token is None else max(seconds, ANSWER_S)
         try:
-            return cast(bool, await self._call(max(seconds, ANSWER_S), self._port.driver.wait, token, seconds))
+            return cast(bool, await self._call(limit, self._port.driver.wait, token, seconds))
         except TimedOut:
             return False
 
@@ -341,7 +343,7 @@ class Node(BaseNode):
 
     async def wait_caught_up(self, timeout: Seconds = None) -> bool:
         """Waits until this node and its views have what the members that answer have now, as
-        `gossip wait caught-up` does. Returns False after timeout seconds."""
+        `gossip wait caught-up` does, and logs the others. Returns False after timeout seconds."""
         driver, seconds = self._port.driver, seconds_of(timeout)
         if isinstance(driver, Remote):
             return await self._wait(None, seconds)

@@ -120,6 +120,15 @@ static bool is_met_at_timeout(const struct api_response *response)
     return status_of(late) == 200;
 }
 
+static bool looks_caught_up(void)
+{
+    struct api_response response = ask_as(API_OPERATOR, "GET /v1/wait?for=caught-up&timeout_ms=0");
+    bool is = response.wait ? is_met_at_timeout(&response) : response.status == 200;
+
+    api_response_clear(&response);
+    return is;
+}
+
 static void waiting_ends_only_with_fresh_word(struct story *story)
 {
     static const char *const lines[] = {"GET /v1/wait?for=caught-up", "GET /v1/wait?for=in-step",
@@ -156,11 +165,13 @@ static void waiting_ends_only_with_fresh_word(struct story *story)
     /* A write during that moment does not take the success back. */
     world_run(world, 3 * STORY_SECOND_MS);
     assert_true(is_met(&waits[3]) && is_met(&waits[4]));
-    /* After a start, a silent member has three periods to answer. */
+    /* After a start, a silent member has three periods to answer, within the timeout. */
     gossip->node->lasting.start.ms = gossip->node->now_ms - 2999;
-    assert_false(is_met_at_timeout(&waits[0]));
-    gossip->node->lasting.start.ms--;
+    assert_false(is_met(&waits[0]));
     assert_true(is_met_at_timeout(&waits[0]));
+    assert_false(looks_caught_up());
+    gossip->node->lasting.start.ms--;
+    assert_true(looks_caught_up());
     for (size_t i = 0; i < COUNT_OF(lines); i++)
         api_response_clear(&waits[i]);
     close_api(story);

@@ -350,6 +350,17 @@ def test_a_node_alone_in_its_cluster_does_not_catch_up(place, node):
     until(lambda: node.wait_caught_up(0.05) is False)
 
 
+def test_a_member_that_is_off_is_named_and_causes_no_timeout(place, node, caplog, monkeypatch):
+    others = [place.start(name, node) for name in ("n2", "n3")]
+    assert all(other.wait_caught_up(PATIENCE) for other in others)
+    others[1].ask("POST /v1/stop")
+    until(lambda: node.wait_caught_up(PATIENCE) and "do not answer this node: n3" in caplog.text)
+    # The node waits for n3 until the time is over, so its answer comes a moment later.
+    for module in gossip_node._plain, gossip_node.aio:
+        monkeypatch.setattr(module, "ANSWER_S", 0.5)
+    until(lambda: node.wait_caught_up(0.5))
+
+
 def test_invite(node):
     assert node.invite(uses=3, valid_for=timedelta(minutes=1), rights="admit").startswith("gossip1_")
     [made] = node.ask("GET /v1/invitations")

@@ -101,6 +101,13 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
                    wait->condition == &caught_up ? "caught up" : "in step");
         return;
     }
+    if (missing == 0) {
+        text_print(ret_text, "not caught up: this node %s",
+                   health_of_self(subject).lacks_values
+                       ? "still lacks its values"
+                       : "has just started, and some members have not answered yet");
+        return;
+    }
     if (wait->condition == &caught_up)
         text_add(ret_text, "not caught up: this node is not known to have all events of");
     else
@@ -164,23 +171,27 @@ static void answer_step(const struct subject *subject, const struct api_wait *wa
 static const struct api_condition step_reached = {
     .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
 
-/* A node that has just started gives its members a moment to answer. The only member has all. */
+/* Whether this node has what the members that answer have. The only member has all. */
+static bool has_all(const struct subject *subject, const struct api_wait *wait)
+{
+    struct gossip_health health;
+
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
+        if (health_of(subject, i, &health))
+            return is_in_step(subject, wait) && !health_of_self(subject).lacks_values;
+    return !subject_seeks_cluster(subject);
+}
+
+/* A node that has just started gives its members a moment to answer. */
 static bool is_caught_up(const struct subject *subject, const struct api_wait *wait)
 {
     struct gossip_health health;
-    bool has_others = false;
 
-    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
-        if (!health_of(subject, i, &health))
-            continue;
-        has_others = true;
-        if (health.progress == GOSSIP_PROGRESS_UNHEARD &&
-            host_running_ms(subject->gossip) < STARTING_PERIODS * host_period_ms(subject->gossip))
-            return false;
-    }
-    if (!has_others)
-        return !subject_seeks_cluster(subject);
-    return is_in_step(subject, wait) && !health_of_self(subject).lacks_values;
+    if (host_running_ms(subject->gossip) < STARTING_PERIODS * host_period_ms(subject->gossip))
+        for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
+            if (health_of(subject, i, &health) && health.progress == GOSSIP_PROGRESS_UNHEARD)
+                return false;
+    return has_all(subject, wait);
 }
 
 static const struct api_condition caught_up = {
@@ -289,6 +300,8 @@ static bool is_over(const struct subject *subject, const struct api_wait *wait, 
     struct api_call *call = wait->call;
     uint64_t members = call ? count_steps(subject, wait).members : 0;
 
+    if (is_late && call && wait->condition == &caught_up && has_all(subject, wait))
+        return true;
     if (members == 0 || members != call->members) {
         if (!wait->condition->is_met(subject, wait))
             return false;
