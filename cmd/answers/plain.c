@@ -241,11 +241,8 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
 
     if (error < 0)
         return error;
-    is_sound = shown.reach == REACH_LEFT || strcmp(shown.standing, "member") == 0;
-    if (subject_is_replaced(subject, peer->key)) {
-        shown.standing = state.word;
-        is_sound = true;
-    }
+    is_sound = shown.reach == REACH_LEFT || strcmp(shown.standing, "member") == 0 ||
+               subject_is_replaced(subject, peer->key);
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
     hex_write(peer->key, KEY_DIGITS, key);
@@ -494,10 +491,9 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
         colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ", author.name,
                    author.cut,
-                   author.is_forked ? "a fork"
-                   : author.contested == 0 && subject_is_replaced(subject, author.key)
-                       ? "a change of its key"
-                       : "an eviction");
+                   author.is_forked                           ? "a fork"
+                   : subject_is_replaced(subject, author.key) ? "a change of its key"
+                                                              : "an eviction");
         add_count(ret_text, subject->colour, COLOUR_BAD, author.contested);
         text_add(ret_text, " of its events here are contested");
         if (author.floor >= author.cut && author.contested > 0)

@@ -114,10 +114,22 @@ size_t subject_count_folded(const struct subject *subject, size_t room)
     return count > room || subject->folding == FOLD_ALL ? count : 0;
 }
 
+static bool has_lost_events(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct gossip_author author;
+
+    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++)
+        if (author.contested > 0 && !author.is_forked &&
+            memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    return false;
+}
+
 bool subject_is_replaced(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     return gossip_standing(subject->gossip, key) == GOSSIP_STANDING_EVICTED &&
-           !evict_is_only_removed(subject->gossip, key) && host_has_successor(subject->gossip, key);
+           !evict_is_only_removed(subject->gossip, key) &&
+           host_has_successor(subject->gossip, key) && !has_lost_events(subject, key);
 }
 
 bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)

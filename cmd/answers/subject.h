@@ -175,8 +175,8 @@ struct shown_member {
 /* Whether the member is removed, and not evicted as well. */
 bool subject_is_removed(const struct subject *subject, const struct gossip_member *member);
 
-/* Whether key is evicted, and its name goes on under another key. No record tells `renew node` from
- * an eviction after which a new node got the name. */
+/* Whether key is evicted without a loss of events, and its name goes on under another key. No
+ * record tells `renew node` from such an eviction after which a new node got the name. */
 bool subject_is_replaced(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* How many events that count are above the floor. */

@@ -8,7 +8,10 @@
 #include "gossip/history/issued.h"
 #include "gossip/library/reading.h"
 
-enum { LOOKED_MAX = 256 }; /* Events that one look ahead reads. */
+enum {
+    LOOKED_MAX = 256,             /* Events that a look ahead reads in one place, ... */
+    PASSED_MAX = 64 * LOOKED_MAX, /* ... and in all epochs together. Copies do not count. */
+};
 
 struct branch {
     struct read_originals *originals;
@@ -108,7 +111,8 @@ struct look {
     progress_report *report;
     void *context;
     bool only_next;
-    uint64_t last; /* The delivery number of the last copy that was reported. */
+    uint64_t last;   /* The delivery number of the last copy that was reported. */
+    uint64_t judged; /* All events up to this delivery number have been looked at. */
 };
 
 /* Judges the event in reader.copy. Returns 1, or 0 if the look ends there. */
@@ -120,7 +124,7 @@ static int look_at_copy(struct look *look)
     struct frame frame;
     int found;
 
-    if (record->delivery <= look->last || progress_has_passed(&reader->progress, dot) ||
+    if (record->delivery <= look->judged || progress_has_passed(&reader->progress, dot) ||
         author_is_contested(reader->gossip->node->authors.items[dot.author], dot.seq))
         return 1;
     if (!frame_read(record->body, record->body_size, &frame))
@@ -130,7 +134,7 @@ static int look_at_copy(struct look *look)
     found = missed_is(reader, &frame);
     if (found > 0) {
         look->report(look->context, MISFIT_FORKED, dot);
-        look->last = record->delivery;
+        look->last = most(look->last, record->delivery);
     }
     return found < 0 ? found : 1;
 }
@@ -147,30 +151,56 @@ static int look_in_order(struct look *look)
         if (found > 0)
             found = look_at_copy(look);
     }
+    look->judged = after;
     return found;
 }
 
-/* Copies stand near the beginning of a new epoch of the forked key, however much others write. */
-static int look_at_epochs(struct look *look, const uint8_t key[GOSSIP_KEY_SIZE])
+static bool has_forked(const struct authors *authors, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    for (const struct author *cut = authors->cut; cut != NULL; cut = cut->next_cut)
+        if (cut->proof != NULL && memcmp(cut->stored.key, key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    return false;
+}
+
+static bool is_copy(const struct gossip_event_record *record)
+{
+    const uint8_t *original;
+    struct frame frame;
+
+    return frame_read(record->body, record->body_size, &frame) &&
+           supersedes_find(&frame, &original);
+}
+
+/* Copies begin near the start of a new epoch of a forked key, however much others write. The look
+ * follows them to their end. */
+static int look_at_epochs(struct look *look)
 {
     struct gossip_reader *reader = look->reader;
     const struct authors *authors = &reader->gossip->node->authors;
-    size_t left = 4 * (size_t)LOOKED_MAX;
-    int error = GOSSIP_OK;
+    size_t left = PASSED_MAX;
 
     for (uint32_t i = (uint32_t)authors->count; i-- > 0;) {
         struct gossip_dot dot = {i, reader->progress.passed[i].seq + 1};
-        uint64_t last = least(author_have(authors->items[i]), dot.seq + LOOKED_MAX);
+        uint64_t have = author_have(authors->items[i]);
+        uint64_t last = dot.seq + LOOKED_MAX;
 
-        if (memcmp(authors->items[i]->stored.key, key, GOSSIP_KEY_SIZE) != 0)
+        if (dot.seq > have || !has_forked(authors, authors->items[i]->stored.key))
             continue;
-        for (; dot.seq <= last && left > 0 && error >= 0; dot.seq++, left--) {
-            error = event_copy_read(reader->gossip, dot, &reader->copy);
+        for (; dot.seq <= least(have, last) && left > 0; dot.seq++) {
+            int error = event_copy_read(reader->gossip, dot, &reader->copy);
+
             if (error >= 0)
                 error = look_at_copy(look);
+            if (error < 0)
+                return error;
+            if (is_copy(&reader->copy.record))
+                last = dot.seq + LOOKED_MAX;
+            else
+                left--;
         }
     }
-    return error;
+    return GOSSIP_OK;
 }
 
 int reader_find_missed(struct gossip_reader *reader, bool only_next, progress_report *report,
@@ -180,9 +210,8 @@ int reader_find_missed(struct gossip_reader *reader, bool only_next, progress_re
     struct look look = {reader, report, context, .only_next = only_next || cut == NULL};
     int error = look_in_order(&look);
 
-    for (; cut != NULL && !only_next && error >= 0; cut = cut->next_cut)
-        if (cut->proof != NULL)
-            error = look_at_epochs(&look, cut->stored.key);
+    if (error >= 0 && !look.only_next)
+        error = look_at_epochs(&look);
     /* The reader reports a damaged event when it comes to it. */
     if (error < 0 && error != GOSSIP_ERR_DAMAGED)
         return error;

@@ -98,6 +98,37 @@ class AnswersTest(MembersFixture):
         self.check(result, OK)
         self.assertEqual(json.loads(result.out.splitlines()[-1])["data"], "last")
 
+    def test_a_watch_of_keys_names_a_put_at_the_end_of_a_long_fork(self):
+        self.add("b")
+        self.do("b", "put", "open", "yes", "--received-by", "1")
+        self.down("b")
+        files = self.tree(self.path("b"))
+        self.up("b")
+        self.do("b", "publish", "--lines", stdin=b"more than a watch looks ahead\n" * 300)
+        self.do("b", "put", "order/1", "tea", "--received-by", "1")
+        self.do("a", "delete", "order/1")
+        self.down("a")
+        self.down("b")
+        set_back(self.path("b"), files)
+        self.up("b", "--alone-after", "1ms")
+        self.do("b", "publish", "the other branch")
+        self.up("a")
+        wait_until(lambda: self.do("a", "log", "--all", "--json").count('"supersedes"') == 302, "all copies")
+        self.do("a", "put", "order/3", "last")
+        result = self.call("a", "watch", "--key", "order/3", "--count", "1")
+        self.assertEqual((result.code, result.err.count("a fork has cut off a put")), (OK, 1), result)
+
+    def test_a_new_node_of_the_same_name_does_not_hide_an_eviction(self):
+        for name, how in ("b", ["--after", "b:1"]), ("c", []):
+            self.add(name)
+            for text in "own", "of a thief":
+                self.do(name, "publish", text, "--received-by", "1")
+            self.down(name)
+            self.do("a", "evict", name, *how, "--yes")
+            self.do("new-" + name, "join", self.do("a", "invite"), "--name", name)
+        self.assertRegex(self.do("a", "members"), r"(?m)^b\b.* evicted ")
+        self.assertRegex(self.do("a", "peers", "--former"), r"(?m)^c\b.* replaced .*evicted")
+
 
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)
