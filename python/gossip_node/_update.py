@@ -43,7 +43,9 @@ def warn_of_loss(key: str, context: str | None) -> None:
         line = f"a task for {key!r}"  # Its calling line is not known, so the key tells such puts apart.
     if line not in _warned_lines and len(_warned_lines) < WARNINGS_MAX:
         _warned_lines.add(line)
-        log: Callable[[int, str], None] = _system.logger.log if _system.may_wait() else _system.log
+        log: Callable[[int, str], None] = _system.log
+        if _system.may_wait():
+            log = _system.logger.log
         log(logging.WARNING, f"{line}: this put drops values of {key!r}: the key had several, "
                              "and .data is only the newest. Use update() with merge, or .all[0] if you "
                              "mean to drop the others")
