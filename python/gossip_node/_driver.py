@@ -136,8 +136,8 @@ class Driver(ABC):
     def keep(self, copy: Copy) -> None:
         """Keeps copy right from now on."""
 
-    def put_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
-        """writes is one list of puts_of()."""
+    def write_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
+        """writes is one list of puts_of() or deletes_of()."""
         _call_each(self.write, reply, writes)
 
     def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:

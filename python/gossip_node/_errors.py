@@ -49,7 +49,7 @@ class Exists(Error):
 class Full(Error):
     """The disk is full, or the store is at store_max. Make room.
 
-    Nothing was written, except that put_many() may have written some of its items.
+    Nothing was written, except that put_many() and delete_many() may have written some items.
     """
 
     code = -6
@@ -256,6 +256,8 @@ def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: in
         return kind(f"cannot {doing}: {body.decode(errors='replace').strip() or status}")
     if reason.startswith("the argument if is not known"):
         return Old(f"cannot {doing}: the node is too old for conditions, and nothing was written; upgrade it")
+    if reason.startswith("the argument deletes is not known"):
+        return Old(f"cannot {doing}: the node is too old for deletes in a batch; upgrade it")
     if kind is Pruned:
         reason = reason.replace("without --strict", "with accept_loss=True")
     return unconfirmed(answer["dot"]) if kind is Unconfirmed else kind(f"cannot {doing}: {reason}")

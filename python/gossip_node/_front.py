@@ -62,9 +62,14 @@ def puts_of(items: Items, ttl: Seconds, received_by: int, timeout: Seconds) -> I
                      lambda write: len(write.key or b"") + len(write.data or b""))
 
 
-def gets_of(keys: Iterable[str]) -> Iterator[list[bytes]]:
+def deletes_of(keys: Iterable[str], received_by: int, timeout: Seconds) -> Iterator[list[Write]]:
+    terms = write_of(None, None, None, received_by, timeout)
+    return ([terms._replace(key=key) for key in part] for part in gets_of(keys, "delete"))
+
+
+def gets_of(keys: Iterable[str], single: str = "get") -> Iterator[list[bytes]]:
     if isinstance(keys, str):
-        raise TypeError("keys must be a list of str, not one str; use get() for one key")
+        raise TypeError(f"keys must be a list of str, not one str; use {single}() for one key")
     return _in_parts((encode(key, "key") for key in keys), len)
 
 

@@ -14,8 +14,9 @@ from . import _system
 from ._data import Batch, Value
 from ._driver import Port, Reading, Request, Write
 from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
-from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
-                     invitation_of, late, line_of, puts_of, read_events, seconds_of, when_dropped, write_of)
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, deletes_of,
+                     gets_of, invitation_of, late, line_of, puts_of, read_events, seconds_of,
+                     when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
 from ._options import Options, Path
@@ -256,11 +257,18 @@ class Node(BaseNode):
         """Writes the values of a mapping or of pairs, in order and with shared commits, and returns
         the names of their events. It is not atomic: after an error, any of them may be written.
         After Unconfirmed, all are. Timeouts count anew for each part of up to 1,024 values."""
+        return self._write_parts(puts_of(items, ttl, received_by, timeout))
+
+    def delete_many(self, keys: Iterable[str], *, received_by: int = 0, timeout: Seconds = None) -> list[str]:
+        """Deletes the values of these keys, in the way in which put_many() writes."""
+        return self._write_parts(deletes_of(keys, received_by, timeout))
+
+    def _write_parts(self, parts: Iterable[list[Write]]) -> list[str]:
         dots: list[str] = []
         unconfirmed: Exception | None = None
-        for part in puts_of(items, ttl, received_by, timeout):
+        for part in parts:
             try:
-                dots += self._call_to_write(part[0], self._port.driver.put_many, part)
+                dots += self._call_to_write(part[0], self._port.driver.write_many, part)
             except Unconfirmed as error:
                 unconfirmed = unconfirmed or again(error)
         if unconfirmed:

@@ -452,17 +452,23 @@ class Remote(Threaded):
 
         self._read(reply, fetch, complete)
 
-    def put_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
+    def write_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
         def steps(first: Write) -> Steps[None]:
-            target = _target("/v1/values", ttl_ms=first.ttl_ms or None,
+            deletes = first.data is None
+            target = _target("/v1/values", ttl_ms=first.ttl_ms or None, deletes=1 if deletes else None,
                              received_by=first.received_by or None, timeout_ms=first.timeout_ms or None)
-            lines = [_escaped(write.key) + b"\t" + _escaped(write.data) for write in writes]
-            answers, _ = yield from self._fetch_many("put", "PUT", target, lines)
+            lines = [_escaped(write.key) + b"\t" + (b"\\N" if deletes else _escaped(write.data)) for write in writes]
+            try:
+                answers, _ = yield from self._fetch_many("delete" if deletes else "put", "PUT", target, lines)
+            except Old:
+                if not deletes:
+                    raise
+                return Threaded.write_many(self, reply, writes)  # One request for each key.
             self.moment += 1
             self.answer_once_shown(reply, [answer["dot"] for answer in answers], None)
 
         if len(writes) == 1:  # With escapes, it may be too large for a body.
-            return super().put_many(reply, writes)
+            return super().write_many(reply, writes)
         self._queue(reply, steps(writes[0]), writes[0].received_by > 0)
 
     def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:

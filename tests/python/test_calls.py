@@ -64,6 +64,19 @@ def test_many_at_once(node):
     assert (node.put_many({}), node.get_many([]), len(node.put_many({"one": b""}))) == ([], {}, 1)
 
 
+def test_delete_many(node):
+    keys = [ODD_KEY, *(f"k/{i}" for i in range(1030))]
+    node.put_many(dict.fromkeys([*keys, "stays"], b"\\N"))
+    view = node.view("")
+    assert node.delete_many(iter(keys)) == [f"n1:{1033 + i}" for i in range(1031)]
+    assert {key: value.data for key, value in view.items()} == {"stays": b"\\N"}
+    assert (node.delete_many([]), len(node.delete_many(["none"]))) == ([], 1)
+    with pytest.raises(TypeError, match="delete"):
+        node.delete_many("stays")
+    with pytest.raises(gossip_node.Invalid, match="delete ''"):
+        node.delete_many(["a", ""])
+
+
 def test_errors_of_many_name_the_key(node):
     with pytest.raises(gossip_node.Limit, match="'big'"):
         node.put_many({"a": b"", "big": b"x" * 65537})

@@ -16,7 +16,9 @@
 
 enum { FIELDS_OF_GET = 1, FIELDS_OF_PUT = 3, FIELDS_MAX = 4 };
 
-#define IF_MATCH "if-match="
+#define IF_MATCH  "if-match="
+#define IF_ABSENT "if-absent"
+#define NO_VALUE  "\\N"
 
 static void add_field(struct text *body, const char *data, size_t size)
 {
@@ -36,12 +38,19 @@ static void add_field(struct text *body, const char *data, size_t size)
 void batch_add_row(struct text *body, const struct batch_row *row)
 {
     add_field(body, row->key, strlen(row->key));
-    if (row->data) {
+    if (row->deletes) {
+        text_add(body, "\t" NO_VALUE);
+    } else if (row->data) {
         text_add_char(body, '\t');
         add_field(body, row->data, row->size);
     }
     if (row->ttl_ms > 0)
         text_print(body, "\t%" PRIu64 "ms", row->ttl_ms);
+    if (row->condition != GOSSIP_ALWAYS) {
+        text_add(body, row->ttl_ms > 0 ? "\t" : "\t\t");
+        text_add(body, row->context ? IF_MATCH : IF_ABSENT);
+        text_add(body, row->context ? row->context : "");
+    }
     text_add_char(body, '\n');
 }
 
@@ -79,7 +88,7 @@ static bool read_condition(const struct api *api, const char *field, struct batc
 
     if (strncmp(field, IF_MATCH, strlen(IF_MATCH)) != 0) {
         row->condition = GOSSIP_IF_ABSENT;
-        return strcmp(field, "if-absent") == 0;
+        return strcmp(field, IF_ABSENT) == 0;
     }
     row->condition = GOSSIP_IF_UNCHANGED;
     row->context = field + strlen(IF_MATCH);
@@ -91,28 +100,36 @@ static bool read_condition(const struct api *api, const char *field, struct batc
 
 /* Returns what is wrong with the line, or NULL. */
 static const char *read_row(const struct api *api, char *line, char *end, size_t fields_max,
-                            struct batch_row *row)
+                            bool may_delete, struct batch_row *row)
 {
     char *fields[FIELDS_MAX] = {NULL};
     size_t sizes[FIELDS_MAX] = {0};
+    bool deletes = false;
 
     for (size_t i = 0; line; i++) {
         char *tab = memchr(line, '\t', (size_t)(end - line));
+        char *stop = tab ? tab : end;
 
         if (i == fields_max)
             return "the line has too many tabs";
-        if (!unescape(line, tab ? tab : end, &sizes[i]))
+        if (i == 1 && may_delete && stop == line + strlen(NO_VALUE) &&
+            memcmp(line, NO_VALUE, strlen(NO_VALUE)) == 0)
+            deletes = true;
+        else if (!unescape(line, stop, &sizes[i]))
             return "a backslash begins none of the known escapes";
         fields[i] = line;
         line = tab ? tab + 1 : NULL;
     }
-    *row = (struct batch_row){.key = fields[0], .data = fields[1], .size = sizes[1]};
-    if (fields_max > FIELDS_OF_GET && !row->data)
+    *row = (struct batch_row){
+        .key = fields[0], .data = deletes ? NULL : fields[1], .size = sizes[1], .deletes = deletes};
+    if (fields_max > FIELDS_OF_GET && !fields[1])
         return "the line has no tab";
     if (fields[3] && !read_condition(api, fields[3], row))
         return "the fourth field is neither if-absent, nor " IF_MATCH " and a whole context";
     if (fields[3] && sizes[2] == 0)
         fields[2] = NULL;
+    if (deletes && (fields[2] || row->condition == GOSSIP_IF_ABSENT))
+        return "a delete takes neither a ttl nor if-absent";
     /* Without a unit, a value with a tab and a number would expire by mistake. */
     if (fields[2] && (units_read(fields[2], sizes[2], MEASURE_TIME, 0, &row->ttl_ms) ||
                       row->ttl_ms == 0 || row->ttl_ms > GOSSIP_TTL_MAX_MS))
@@ -151,6 +168,7 @@ struct batch_row *batch_read_rows(const struct api *api, const struct api_reques
     size_t fields_max = !has_values                         ? FIELDS_OF_GET
                         : api_is_set(request, "conditions") ? FIELDS_MAX
                                                             : FIELDS_OF_PUT;
+    bool may_delete = has_values && api_is_set(request, "deletes");
     struct batch_row *rows;
     char message[96];
     size_t done = 0;
@@ -172,8 +190,8 @@ struct batch_row *batch_read_rows(const struct api *api, const struct api_reques
     line += typed_mark_size(line, request->size);
     for (char *stop; done < *ret_count && !fault.error; done++, line = stop + 1) {
         stop = memchr(line, '\n', (size_t)(end - line));
-        fault.error =
-            read_row(api, line, stop - (stop > line && stop[-1] == '\r'), fields_max, &rows[done]);
+        fault.error = read_row(api, line, stop - (stop > line && stop[-1] == '\r'), fields_max,
+                               may_delete, &rows[done]);
         if (!fault.error && rows[done].size > api->options.payload_max)
             fault = api_size_fault(api, message);
         if (!fault.error && has_values && api_is_set(request, "check") &&

@@ -1,6 +1,7 @@
 /*
  * The body of a request for many keys. A line is KEY for a get, and KEY VALUE [TTL [CONDITION]] for
- * a put. Tabs stand between the fields, which are escaped as by text_add_escaped().
+ * a put. Tabs stand between the fields, which are escaped as by text_add_escaped(). A delete has
+ * \N as its VALUE.
  */
 #ifndef CMD_API_BATCH_H
 #define CMD_API_BATCH_H
@@ -15,9 +16,13 @@ struct batch_row {
     uint64_t ttl_ms;
     enum gossip_condition condition;
     const char *context; /* For GOSSIP_IF_UNCHANGED. */
+    bool deletes;
 };
 
-/* Adds the line of a row; if its data is NULL, that for a get. */
+/* The error of a row begins like this if its condition has failed. */
+#define BATCH_UNMET "the condition does not hold"
+
+/* Adds the line of a row; if it neither has data nor deletes, that for a get. */
 void batch_add_row(struct text *body, const struct batch_row *row);
 
 /* Checks the whole body, and returns its rows in one block for free(). Returns NULL if it has

@@ -97,12 +97,13 @@ bool api_lines_result(const struct gossip_result *result, bool plain, struct api
 static bool publish_line(struct api_lines *lines, const struct batch_row *row,
                          const struct gossip_publication *all, struct api_response *response)
 {
+    uint64_t ttl_ms = row->ttl_ms ? row->ttl_ms : all->ttl_ms;
     const struct gossip_publication publication = {.size = sizeof(publication),
                                                    .key = row->key,
                                                    .data = row->data,
                                                    .data_size = row->size,
-                                                   .ttl_ms =
-                                                       row->ttl_ms ? row->ttl_ms : all->ttl_ms,
+                                                   .ttl_ms = row->deletes ? 0 : ttl_ms,
+                                                   .deletes = row->deletes,
                                                    .context = row->context,
                                                    .condition = row->condition,
                                                    .seen = all->seen,

@@ -7,6 +7,7 @@
 
 #include "cmd/answers/names.h"
 #include "cmd/args/token.h"
+#include "cmd/server/api/batch.h"
 #include "cmd/server/api/routes.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
@@ -21,7 +22,7 @@ const struct api_fault api_unknown_fault = {
 
 const struct api_fault api_condition_fault = {
     412, EXIT_CONFLICT,
-    "the condition does not hold: the key has changed, or has a value already; nothing was written",
+    BATCH_UNMET ": the key has changed, or has a value already; nothing was written",
     "read it again at this node"};
 
 struct api_fault api_size_fault(const struct api *api, char message[96])

@@ -76,6 +76,7 @@ const struct route routes[] = {
      FOR(WRITER), SLOW,
      .parameters = TAKES(TYPED(TIME, "ttl_ms", "for lines without a ttl", GOSSIP_TTL_MAX_MS),
                          FLAG("conditions", "a fourth field may be if-absent, or if-match= and a context"),
+                         FLAG("deletes", "a line with the value \\N deletes its key"),
                          FLAG("check", "change nothing"), RECEIVED),
      .body = "lines of a key, a tab and a value; escape tabs, line ends and backslashes as in C",
      .form = ROUTE_LIST, .answer = "Written"},

@@ -100,9 +100,8 @@ void api_handle_value(struct api *api, const struct subject *subject,
 /* The answer to a batch is a stream, so its size does not matter. */
 struct gets {
     struct api_stream stream;
-    struct batch_row *rows;
-    size_t count;
-    size_t done;
+    struct text keys; /* Each ends with a zero byte, so they take the room of the body. */
+    size_t done;      /* Bytes of them. */
 };
 
 static int next_get(struct api_stream *stream, struct text *ret_line)
@@ -113,9 +112,9 @@ static int next_get(struct api_stream *stream, struct text *ret_line)
     size_t count;
     int error;
 
-    if (gets->done == gets->count)
+    if (gets->done == gets->keys.size)
         return 0;
-    query.key = gets->rows[gets->done].key;
+    query.key = gets->keys.data + gets->done;
     error = gossip_values_open(stream->api->options.gossip, &query, &values);
     if (error == GOSSIP_ERR_INDEXING)
         return API_STREAM_AGAIN;
@@ -126,13 +125,13 @@ static int next_get(struct api_stream *stream, struct text *ret_line)
                             values_have_delete(values), &count, ret_line);
     gossip_values_close(values);
     text_add_char(ret_line, '\n');
-    gets->done++;
+    gets->done += strlen(query.key) + 1;
     return error < 0 ? error : 1;
 }
 
 static void clear_gets(struct api_stream *stream)
 {
-    free(((struct gets *)stream)->rows);
+    text_clear(&((struct gets *)stream)->keys);
 }
 
 void api_handle_values(struct api *api, const struct subject *subject,
@@ -142,13 +141,19 @@ void api_handle_values(struct api *api, const struct subject *subject,
                                                 .clear = clear_gets};
     const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
     struct gets *gets = api_stream_open(api, request, &kind, response);
+    struct batch_row *rows;
+    size_t count = 0;
 
     (void)subject;
     if (!gets)
         return;
     gets->stream.needs_from = UINT64_MAX;
-    gets->rows = batch_read_rows(api, request, false, &gets->count, response);
-    if (gets->rows) /* So that the answer says why, if there are no values to show yet. */
+    rows = batch_read_rows(api, request, false, &count, response);
+    for (size_t i = 0; rows && i < count; i++)
+        text_add_bytes(&gets->keys, rows[i].key, strlen(rows[i].key) + 1);
+    if (rows) /* So that the answer says why, if there are no values to show yet. */
         gossip_values_close(api_open_values(api, &all, response));
-    api_answer_stream(&gets->stream, GOSSIP_OK, API_LINES, response);
+    free(rows);
+    api_answer_stream(&gets->stream, gets->keys.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK, API_LINES,
+                      response);
 }
