@@ -29,6 +29,13 @@ bool keyed_check(struct command_line *line, const char *key)
     return !line->ended;
 }
 
+static enum exit_code complain_of_answer(const char *directory)
+{
+    complain("cannot read the answer of the node on %s; check its version, and free some memory",
+             directory);
+    return EXIT_INPUT_OUTPUT;
+}
+
 enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
                          struct text *ret_answer, struct json_values *ret_values)
 {
@@ -41,9 +48,43 @@ enum exit_code keyed_get(struct ask question, const char *directory, const char 
     code = ask(&question, directory);
     if (code != EXIT_OK || json_read_values(ret_answer->data, ret_answer->size, ret_values))
         return code;
-    complain("cannot read the answer of the node on %s; check its version, and free some memory",
-             directory);
-    return EXIT_INPUT_OUTPUT;
+    return complain_of_answer(directory);
+}
+
+struct lines {
+    keyed_line_taker *take;
+    void *taker;
+    struct text line;
+    bool is_unreadable;
+};
+
+static bool take_block(void *taker, const char *data, size_t size)
+{
+    struct lines *lines = taker;
+
+    for (const char *end; !lines->is_unreadable && (end = memchr(data, '\n', size)) != NULL;
+         data = end + 1) {
+        text_add_bytes(&lines->line, data, (size_t)(end - data));
+        lines->is_unreadable =
+            lines->line.failed || !lines->take(lines->taker, lines->line.data, lines->line.size);
+        lines->line.size = 0;
+        size -= (size_t)(end + 1 - data);
+    }
+    text_add_bytes(&lines->line, data, size);
+    return !lines->is_unreadable;
+}
+
+enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
+                               void *taker)
+{
+    struct lines lines = {.take = take, .taker = taker};
+    enum exit_code code;
+
+    question.take = take_block;
+    question.taker = &lines;
+    code = ask(&question, directory);
+    text_clear(&lines.line);
+    return code == EXIT_OK && lines.is_unreadable ? complain_of_answer(directory) : code;
 }
 
 enum exit_code keyed_complain_of_none(const char *key)

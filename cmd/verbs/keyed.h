@@ -27,6 +27,12 @@ bool keyed_check_prefix(struct command_line *line, const char *prefix);
 enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
                          struct text *ret_answer, struct json_values *ret_values);
 
+/* Asks, and passes each line of the answer to take, without its newline. take returns false if it
+ * cannot read the line, which is then an error. */
+typedef bool keyed_line_taker(void *taker, const char *line, size_t size);
+enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
+                               void *taker);
+
 /* Says that key has no value. Returns EXIT_NO. */
 enum exit_code keyed_complain_of_none(const char *key);
 

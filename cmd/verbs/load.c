@@ -5,19 +5,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/input.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/ticker.h"
-#include "cmd/server/api/batch.h"
+#include "cmd/verbs/batcher.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/load_file.h"
 
-enum {
-    /* Of one request. More rows gain little, and keep other clients waiting. */
-    ROWS_MAX = 1024,
-    /* Escapes can double the bytes of keys and values, and each line has a few more. */
-    BYTES_MAX = API_BODY_MAX / 2 - 32 * ROWS_MAX,
-};
+enum { FAULT_SIZE = 1024 };
 
 struct row {
     struct json_values values;
@@ -34,22 +30,21 @@ struct loading {
     uint64_t total; /* Keys in the file; 0 for a pipe. */
     uint64_t written;
     uint64_t skipped;
-    char first[GOSSIP_VALUE_KEY_MAX + 1];
-    size_t shared; /* So many bytes of the first key begin all keys so far. */
+    struct batcher batcher;
 
-    struct row rows[ROWS_MAX]; /* Those that wait. */
+    struct row rows[BATCHER_ROWS_MAX]; /* Those that wait. */
     size_t count;
     size_t bytes;
-    size_t compared;    /* So many of them with the node's values, */
-    struct text answer; /* of which this is the rest. */
+    size_t compared; /* So many of them with the node's values. */
 };
 
 static enum exit_code complain_of_line(const struct loading *loading, uint64_t number,
                                        const char *fault, enum exit_code code)
 {
     complain("load: %s, line %" PRIu64 ": %s; %s", loading->name, number, fault,
-             loading->written > 0 ? "the lines before it are loaded: repeat with --skip-same"
-                                  : "nothing was written before it");
+             loading->batcher.written > 0
+                 ? "the lines before it are loaded: repeat with --skip-same"
+                 : "nothing was written before it");
     return code;
 }
 
@@ -63,63 +58,17 @@ static enum exit_code complain_of_file(const struct loading *loading)
                                             : EXIT_NO);
 }
 
-/* An answer has a line for each row that was written before its first error. Counts them, and
- * returns the number of the row that has failed. */
-static uint64_t pass_written(struct loading *loading, const char *answer, const char *error)
+/* Complains of a request that has failed. status is 0 if there was no answer. */
+static enum exit_code complain_of_request(const struct loading *loading, uint64_t number,
+                                          const char *fault, int status, enum exit_code code)
 {
-    const struct row *row = loading->rows;
-
-    for (; row + 1 < loading->rows + loading->count; row++) {
-        if (row->is_skipped)
-            continue;
-        answer = memchr(answer, '\n', (size_t)(error - answer));
-        if (!answer)
-            break;
-        answer++;
-        loading->written++;
-    }
-    return row->number;
-}
-
-/* Sends the rows from the line number on, and clears body. */
-static enum exit_code send_rows(struct loading *loading, struct ask question, struct text *body,
-                                uint64_t number)
-{
-    enum exit_code code = EXIT_MEMORY;
-    struct text answer = {0};
-    struct text reason = {0};
-    char fault[1024] = "there is no memory; free some";
-    const char *error;
-    int status = 0;
-
-    question.body = body->data;
-    question.size = body->size;
-    question.answer = &answer;
-    question.status = &status;
-    question.retry_ms = ASK_RETRY_MS;
-    question.whole = !question.take;
-    question.unsure = "some of the next lines may be written";
-    complain_into(fault, sizeof(fault));
-    if (!body->failed)
-        code = ask(&question, loading->directory);
-    complain_into(NULL, 0);
-    error = code != EXIT_OK && answer.data ? strstr(answer.data, "{\"error\":") : NULL;
     if (status == 404)
-        text_add(&reason, "the node is too old for this; start it with this version");
-    else if (error)
-        json_read_error(error, strcspn(error, "\n"), &reason);
-    if (error && loading->count > 0 && !question.take)
-        number = pass_written(loading, answer.data, error);
-    if (error && strstr(error, "{\"dot\":"))
-        text_add(&reason, "; some of the next lines are written");
-    if (code != EXIT_OK && status == 0 && loading->written == 0)
-        complain("%s", fault); /* No line is to blame. */
-    else if (code != EXIT_OK)
-        complain_of_line(loading, number, reason.data ? reason.data : fault, code);
-    text_clear(&reason);
-    text_clear(&answer);
-    text_clear(body);
-    return status == 404 ? EXIT_NO : code;
+        return complain_of_line(
+            loading, number, "the node is too old for this; start it with this version", EXIT_NO);
+    if (status != 0 || loading->batcher.written > 0)
+        return complain_of_line(loading, number, fault, code);
+    complain("%s", fault); /* No line is to blame. */
+    return code;
 }
 
 static bool are_same(const struct json_values *a, const struct json_values *b)
@@ -131,89 +80,148 @@ static bool are_same(const struct json_values *a, const struct json_values *b)
     return a->count == b->count;
 }
 
-/* Compares the node's values with the rows as they arrive. A row that is not compared is written.
- */
-static bool take_held(void *taker, const char *data, size_t size)
+/* Compares the node's values with the next row. */
+static bool take_held(void *taker, const char *line, size_t size)
 {
     struct loading *loading = taker;
-    const char *end = data + size;
+    struct row *row = loading->rows + loading->compared;
+    struct json_values held = {0};
+    bool is_read = loading->compared < loading->count && json_read_values(line, size, &held);
 
-    for (const char *stop;
-         loading->compared < loading->count && (stop = memchr(data, '\n', (size_t)(end - data)));
-         data = stop + 1) {
-        struct row *row = &loading->rows[loading->compared++];
-        struct json_values held;
-
-        text_add_bytes(&loading->answer, data, (size_t)(stop - data));
-        row->is_skipped = json_read_values(loading->answer.data, loading->answer.size, &held) &&
-                          are_same(&held, &row->values);
-        json_values_clear(&held);
-        loading->answer.size = 0;
+    if (is_read) {
+        loading->compared++;
+        row->is_skipped = are_same(&held, &row->values);
         /* An earlier row may be about to replace this value. */
         for (const struct row *other = loading->rows; other < row && row->is_skipped; other++)
             row->is_skipped = other->is_skipped || strcmp(other->values.key, row->values.key) != 0;
     }
-    text_add_bytes(&loading->answer, data, (size_t)(end - data));
-    return true;
+    json_values_clear(&held);
+    return is_read;
+}
+
+/* Sends a request that writes nothing, about the rows from the line number on. Clears body. */
+static enum exit_code ask_about(struct loading *loading, struct ask question, struct text *body,
+                                uint64_t number)
+{
+    char fault[FAULT_SIZE] = "";
+    enum exit_code code;
+    int status = 0;
+
+    question.body = room_text(body);
+    question.size = body->size;
+    question.status = &status;
+    question.retry_ms = ASK_RETRY_MS;
+    complain_into(fault, sizeof(fault));
+    code = keyed_ask_lines(question, loading->directory, take_held, loading);
+    complain_into(NULL, 0);
+    text_clear(body);
+    if (code != EXIT_OK)
+        return complain_of_request(loading, number, fault, status, code);
+    return EXIT_OK;
+}
+
+static enum exit_code compare_rows(struct loading *loading)
+{
+    struct text body = {0};
+
+    for (size_t i = 0; i < loading->count; i++)
+        batch_add_row(&body, &(struct batch_row){.key = loading->rows[i].values.key});
+    return ask_about(loading, (struct ask){"POST", .path = "/v1/values/get"}, &body,
+                     loading->rows[0].number);
+}
+
+/* The put of one of the values; or, if there is none, the delete. */
+static struct batch_row write_of(const struct json_values *values, size_t index)
+{
+    if (values->count == 0)
+        return (struct batch_row){.key = values->key, .deletes = true};
+    return (struct batch_row){.key = values->key,
+                              .data = (const char *)values->items[index].data,
+                              .size = values->items[index].size,
+                              .ttl_ms = values->items[index].ttl_ms};
+}
+
+/* Values that are put with one context stay side by side. */
+static enum exit_code write_conflict(struct loading *loading, const struct row *row)
+{
+    enum exit_code code = batcher_flush(&loading->batcher);
+    struct json_values held = {0};
+    struct text answer = {0};
+
+    if (code != EXIT_OK)
+        return code;
+    loading->batcher.failed_tag = row->number;
+    code = keyed_get((struct ask){.retry_ms = ASK_RETRY_MS}, loading->directory, row->values.key,
+                     &answer, &held);
+    for (size_t i = row->values.count; code == EXIT_OK && i-- > 0;) {
+        struct batch_row put = write_of(&row->values, i);
+
+        put.context = held.context;
+        code = batcher_send(&loading->batcher, &put, row->number, 0);
+    }
+    text_clear(&answer);
+    json_values_clear(&held);
+    return code;
 }
 
 static enum exit_code write_rows(struct loading *loading)
 {
+    struct batcher *batcher = &loading->batcher;
     enum exit_code code = EXIT_OK;
-    struct text body = {0};
-    size_t skipped = 0;
+    char fault[FAULT_SIZE] = "";
 
-    for (size_t i = 0; i < loading->count && loading->skips; i++)
-        batch_add_row(&body, &(struct batch_row){.key = loading->rows[i].values.key});
-    if (loading->count > 0 && loading->skips)
-        code = send_rows(
-            loading, (struct ask){"POST", "/v1/values/get", .take = take_held, .taker = loading},
-            &body, loading->rows[0].number);
-    for (struct row *row = loading->rows; row < loading->rows + loading->count; row++) {
-        const struct json_value *value = row->values.items;
+    complain_into(fault, sizeof(fault));
+    for (size_t i = 0; i < loading->count && code == EXIT_OK; i++) {
+        const struct row *row = &loading->rows[i];
+        const struct batch_row first = write_of(&row->values, 0);
 
-        skipped += row->is_skipped;
-        if (code == EXIT_OK && !row->is_skipped)
-            batch_add_row(&body, &(struct batch_row){row->values.key, (const char *)value->data,
-                                                     value->size, value->ttl_ms});
-        json_values_clear(&row->values);
+        loading->skipped += row->is_skipped;
+        loading->written += !row->is_skipped;
+        if (!row->is_skipped)
+            code = row->values.count > 1 ? write_conflict(loading, row)
+                                         : batcher_add(batcher, &first, row->number);
     }
-    if (code == EXIT_OK && skipped < loading->count)
-        code = send_rows(loading, (struct ask){"PUT", .path = "/v1/values"}, &body,
-                         loading->rows[0].number);
-    loading->written += loading->count - skipped;
-    loading->skipped += skipped;
+    if (code == EXIT_OK)
+        code = batcher_flush(batcher);
+    complain_into(NULL, 0);
+    if (code == EXIT_OK)
+        return code;
+    if (batcher->has_gone_on)
+        snprintf(fault + strlen(fault), sizeof(fault) - strlen(fault),
+                 "; some of the next lines are written");
+    return complain_of_request(loading, batcher->failed_tag, fault, batcher->status, code);
+}
+
+static void drop_rows(struct loading *loading)
+{
+    for (size_t i = 0; i < loading->count; i++)
+        json_values_clear(&loading->rows[i].values);
     loading->count = loading->bytes = loading->compared = 0;
-    text_clear(&loading->answer);
+}
+
+/* Deals with the rows that wait. */
+static enum exit_code finish_rows(struct loading *loading)
+{
+    enum exit_code code = EXIT_OK;
+
+    if (loading->count > 0 && loading->skips)
+        code = compare_rows(loading);
+    if (code == EXIT_OK)
+        code = write_rows(loading);
+    drop_rows(loading);
     return code;
 }
 
-/* Writes a delete, a large value, or a conflict: values that share a context stay side by side. */
-static enum exit_code write_alone(struct loading *loading, const struct json_values *row)
+/* Takes over the row that was read last, and empties values. */
+static enum exit_code add_row(struct loading *loading, struct json_values *values)
 {
-    struct text body = {0};
-    struct json_values held = {0};
-    enum exit_code code = keyed_get((struct ask){.retry_ms = ASK_RETRY_MS}, loading->directory,
-                                    row->key, &body, &held);
-    bool is_skipped = code == EXIT_OK && loading->skips && are_same(&held, row);
-
-    text_clear(&body);
-    for (size_t i = row->count + (row->count == 0); code == EXIT_OK && !is_skipped && i-- > 0;) {
-        struct ask question = {row->count > 0 ? "PUT" : "DELETE",
-                               "/v1/value",
-                               {{"key", row->key}},
-                               .context = row->count > 1 ? held.context : NULL};
-
-        if (row->count > 0) {
-            ask_add_number(&question, "ttl_ms", row->items[i].ttl_ms);
-            text_add_bytes(&body, row->items[i].data, row->items[i].size);
-        }
-        code = send_rows(loading, question, &body, loading->file.number);
-    }
-    json_values_clear(&held);
-    loading->written += !is_skipped;
-    loading->skipped += is_skipped;
-    return code;
+    for (size_t i = 0; i < values->count; i++)
+        loading->bytes += values->items[i].size;
+    loading->rows[loading->count++] = (struct row){*values, loading->file.number, false};
+    *values = (struct json_values){0};
+    return loading->count == BATCHER_ROWS_MAX || loading->bytes >= API_BODY_MAX
+               ? finish_rows(loading)
+               : EXIT_OK;
 }
 
 /* Asks whether the node takes a value of this size under key. With NULL: whether it answers. */
@@ -227,92 +235,72 @@ static enum exit_code check_row(struct loading *loading, const char *key, size_t
         body.size -= !body.failed; /* The line goes on. */
         text_pad(&body, body.size + size);
     }
-    return send_rows(loading, (struct ask){"PUT", "/v1/values", .arguments = {{"check", "1"}}},
+    return ask_about(loading, (struct ask){"PUT", "/v1/values", .arguments = {{"check", "1"}}},
                      &body, number);
 }
 
-/* Returns whether key is the first, or shortens what all keys begin with. The first key beyond a
- * limited node's prefix is such a one. */
-static bool note_key(struct loading *loading, const char *key)
-{
-    size_t before = loading->shared;
+/* The row with the largest value so far. */
+struct largest {
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    size_t size;
+    uint64_t number;
+};
 
-    if (loading->first[0] == '\0') {
-        snprintf(loading->first, sizeof(loading->first), "%s", key);
-        loading->shared = strlen(loading->first);
+static void note_largest(struct largest *largest, const struct json_values *row, uint64_t number)
+{
+    for (size_t i = 0; i < row->count; i++) {
+        if (row->items[i].size <= largest->size)
+            continue;
+        snprintf(largest->key, sizeof(largest->key), "%s", row->key);
+        largest->size = row->items[i].size;
+        largest->number = number;
     }
-    while (strncmp(loading->first, key, loading->shared) != 0)
-        loading->shared--;
-    return loading->shared != before;
 }
 
-/* Returns whether the row has raised *largest, the size of a value. */
-static bool note_largest(const struct json_values *row, size_t *largest)
+static enum exit_code check_all(struct loading *loading)
 {
-    size_t before = *largest;
-
-    for (size_t i = 0; i < row->count; i++)
-        *largest = row->items[i].size > *largest ? row->items[i].size : *largest;
-    return *largest > before;
-}
-
-static enum exit_code check_all(struct loading *loading, size_t *largest)
-{
+    struct shared_prefix prefix = {0};
+    struct largest largest = {.number = 1};
     enum exit_code code = EXIT_OK;
-    uint64_t number = 1;
 
     for (struct json_values row; code == EXIT_OK && load_file_next(&loading->file, &row);
          json_values_clear(&row)) {
-        if (note_key(loading, row.key))
+        if (shared_prefix_note(&prefix, row.key))
             code = check_row(loading, row.key, 0, loading->file.number);
-        number = note_largest(&row, largest) ? loading->file.number : number;
+        note_largest(&largest, &row, loading->file.number);
         ticker_count("keys checked", ++loading->total, 0);
     }
     if (code != EXIT_OK || loading->file.fault)
         return code != EXIT_OK ? code : complain_of_file(loading);
-    return check_row(loading, loading->total > 0 ? loading->first : NULL, *largest, number);
+    return check_row(loading, largest.size > 0 ? largest.key : NULL, largest.size, largest.number);
 }
 
-/* The node is known to take values up to the size largest. */
-static enum exit_code write_all(struct loading *loading, size_t largest)
+static enum exit_code add_all(struct loading *loading)
 {
     enum exit_code code = EXIT_OK;
-    struct json_values row;
 
-    while (code == EXIT_OK && load_file_next(&loading->file, &row)) {
-        size_t bytes = row.count == 1 ? strlen(row.key) + row.items->size : BYTES_MAX + 1;
-
-        /* Such a row begins a request, so a refusal of its size names the right line. */
-        if (note_largest(&row, &largest) || loading->count == ROWS_MAX ||
-            loading->bytes + bytes > BYTES_MAX)
-            code = write_rows(loading);
-        if (code == EXIT_OK && bytes <= BYTES_MAX) {
-            loading->rows[loading->count++] = (struct row){row, loading->file.number, false};
-            loading->bytes += bytes;
-        } else {
-            code = code == EXIT_OK ? write_alone(loading, &row) : code;
-            json_values_clear(&row);
-        }
+    for (struct json_values row; code == EXIT_OK && load_file_next(&loading->file, &row);
+         json_values_clear(&row)) {
+        code = add_row(loading, &row);
         ticker_count("keys", loading->written + loading->skipped, loading->total);
     }
     if (code == EXIT_OK)
-        code = write_rows(loading);
+        code = finish_rows(loading);
     return code == EXIT_OK && loading->file.fault ? complain_of_file(loading) : code;
 }
 
 static enum exit_code load(struct loading *loading)
 {
     off_t start = ftello(loading->file.stream);
-    size_t largest = 0;
-    enum exit_code code = start >= 0 || loading->only_checks ? check_all(loading, &largest)
-                                                             : check_row(loading, NULL, 0, 1);
+    enum exit_code code =
+        start >= 0 || loading->only_checks ? check_all(loading) : check_row(loading, NULL, 0, 1);
 
     if (code != EXIT_OK || loading->only_checks)
         return code;
     load_file_clear(&loading->file);
     if (start >= 0 && fseeko(loading->file.stream, start, SEEK_SET) < 0)
         return complain_of_system("cannot read again", loading->name, "give it through a pipe");
-    return write_all(loading, largest);
+    return add_all(loading);
 }
 
 /* The keys are written by now, so a node that cannot say is no failure of the load. */
@@ -376,12 +364,16 @@ static enum exit_code run(struct command_line *line)
         strcmp(line->arguments[0], "-") == 0 ? stdin : fopen(line->arguments[0], "re");
     if (!loading.file.stream)
         return complain_of_system("cannot open", loading.name, "name a file, or - for a pipe");
+    loading.batcher = (struct batcher){
+        .directory = line->directory,
+        .question = {.retry_ms = ASK_RETRY_MS, .unsure = "some of the next lines may be written"}};
     code = load(&loading);
     if (code == EXIT_OK && loading.written > 0)
         warn_of_budget(line->directory);
     if (code == EXIT_OK)
         code = report(&loading, line->json);
     load_file_clear(&loading.file);
+    batcher_clear(&loading.batcher);
     fclose(loading.file.stream);
     return code;
 }

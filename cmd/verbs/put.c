@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/base/input.h"
+#include "cmd/verbs/delete_prefix.h"
 #include "cmd/verbs/keyed.h"
 
 struct writing {
@@ -115,61 +116,6 @@ static enum exit_code run_put(struct command_line *line)
     return code == EXIT_OK ? write_key(&writing, line->arguments[0]) : code;
 }
 
-/* The keys of a view, and their contexts. */
-struct listing {
-    struct text line;
-    struct text keys; /* Each key and each context ends with a zero byte. */
-    bool is_unreadable;
-};
-
-static bool take_listed(void *taker, const char *data, size_t size)
-{
-    struct listing *listing = taker;
-
-    for (const char *end; (end = memchr(data, '\n', size)) != NULL; data = end + 1) {
-        text_add_bytes(&listing->line, data, (size_t)(end - data));
-        if (listing->line.failed ||
-            !json_read_listed(listing->line.data, listing->line.size, &listing->keys))
-            listing->is_unreadable = true;
-        listing->line.size = 0;
-        size -= (size_t)(end + 1 - data);
-    }
-    text_add_bytes(&listing->line, data, size);
-    return !listing->is_unreadable;
-}
-
-/* Lists first, so that a value that is put meanwhile stays. */
-static enum exit_code delete_prefix(struct writing *writing)
-{
-    uint64_t received_by = writing->question.received_by;
-    struct listing listing = {0};
-    enum exit_code code =
-        ask(&(struct ask){.method = "GET",
-                          .path = "/v1/view",
-                          .arguments = {{"prefix", writing->prefix}, {"dump", "1"}},
-                          .retry_ms = writing->question.retry_ms,
-                          .take = take_listed,
-                          .taker = &listing},
-            writing->line->directory);
-
-    if (code == EXIT_OK && listing.is_unreadable) {
-        complain("no memory to list the keys; nothing was deleted; name a longer prefix");
-        code = EXIT_MEMORY;
-    }
-    for (size_t at = 0; code == EXIT_OK && at < listing.keys.size;) {
-        const char *key = listing.keys.data + at;
-
-        writing->context = key + strlen(key) + 1;
-        at += strlen(key) + strlen(writing->context) + 2;
-        /* A member that has the last event has all. */
-        writing->question.received_by = at < listing.keys.size ? 0 : received_by;
-        code = write_key(writing, key);
-    }
-    text_clear(&listing.line);
-    text_clear(&listing.keys);
-    return code;
-}
-
 static bool check_prefix(struct writing *writing)
 {
     struct command_line *line = writing->line;
@@ -200,7 +146,13 @@ static enum exit_code run_delete(struct command_line *line)
     code = check_node(&writing);
     if (code != EXIT_OK)
         return code;
-    return is_many ? delete_prefix(&writing) : write_key(&writing, line->arguments[0]);
+    if (!is_many)
+        return write_key(&writing, line->arguments[0]);
+    return delete_prefix(line,
+                         &(struct prefix_deletion){.prefix = writing.prefix,
+                                                   .retry_ms = writing.question.retry_ms,
+                                                   .received_by = writing.question.received_by,
+                                                   .fails_over = writing.fails_over});
 }
 
 /* clang-format off */
@@ -249,7 +201,7 @@ static const struct command_option delete_options[] = {
      .since = 3,
      .value = "PREFIX",
      .offers = OFFER_KEY,
-     .text = "instead of KEY, delete each key that begins with PREFIX, one after the other"},
+     .text = "instead of KEY, delete each key that begins with PREFIX; this is not atomic"},
     {.name = "all",
      OPTION_FLAG(struct writing, is_all),
      .since = 3,

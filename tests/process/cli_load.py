@@ -13,7 +13,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from fixture import GOSSIP, NO, NO_NODE, OK, CommandFixture, Connection, gossip, is_sanitized
+from fixture import GOSSIP, NO, NO_NODE, OK, CommandFixture, Connection, gossip, is_sanitized, wait_until
 
 
 def line_of(key, *values, **more):
@@ -69,6 +69,44 @@ class LoadTest(CommandFixture):
             for body in b"k\tv\n" * 4097, b"k" * (2**20 + 1):
                 self.assertEqual(self.http(method, target, body)[0], 413)
         self.assertEqual(self.held(), {})
+
+    def test_a_batch_deletes(self):
+        self.begin()
+        self.http("PUT", "values", b"a\t1\nb\t2\nc\t3")
+        old = self.http("GET", "value?key=b")[1][0]["context"].encode()
+        self.assertEqual(self.http("PUT", "values", b"a\t\\N")[0], 400)
+        target = "values?deletes=1&conditions=1&ttl_ms=1h"
+        for bad in b"a", b"a\t\\Nx", b"\\N\t1", b"a\t\\N\t1s", b"a\t\\N\t\tif-absent":
+            self.assertEqual(self.http("PUT", target, b"c\t\\N\n" + bad)[0], 400, bad)
+        status, lines = self.http("PUT", target, b"a\t\\N\r\nb\t\\\\N\nb\t\\N\t\tif-match=" + old)
+        self.assertEqual((status, ["dot" in line for line in lines]), (412, [True, True, False]))
+        self.assertEqual(self.held(), {"b": [b"\\N"], "c": [b"3"]})
+
+    def test_deletes_share_commits(self):
+        node = self.begin()
+
+        def written():
+            return int(Path(f"/proc/{node.process.pid}/io").read_text().split()[3])
+
+        self.check(self.load(b"".join(line_of(f"{kind}/{i}", b"v") for kind in "ab" for i in range(1100))), OK)
+        before = written()
+        self.assertEqual(self.verb("delete", "--prefix", "a/").split(), [b"n1:%d" % (2201 + i) for i in range(1100)])
+        self.check(self.load(b"".join(line_of(f"b/{i}") for i in range(1100))), OK)
+        self.assertLess(written() - before, 2200 * 2000)
+        self.assertEqual(self.held(), {})
+
+    def test_unread_batch_gets_count_in_the_share(self):
+        self.begin()
+        body, answers = (b"k" * 255 + b"\n") * 4096, []
+        with contextlib.ExitStack() as stack:
+            for _ in range(66):
+                connection = stack.enter_context(contextlib.closing(Connection(self.directory)))
+                connection.request("POST", "/v1/values/get", body)
+                answers.append(connection.getresponse())
+            self.assertEqual((answers[0].status, answers[-1].status), (200, 503))
+            self.assertEqual(self.http("POST", "values/get", b"k")[0], 200)
+            self.assertEqual(answers[62].read().count(b"\n"), 4096)
+        wait_until(lambda: self.http("POST", "values/get", body)[0] == 200, "the share is free again")
 
     def test_a_view_is_loaded_whole(self):
         self.begin("--payload-max", "1000000")
@@ -203,8 +241,7 @@ class LoadTest(CommandFixture):
         result = gossip("load", "--dir", self.directory, "--skip-same", "-", stdin=b"key,value\na/1,v\na/2,v\nb,v\na/3,v\n")
         self.assertRegex(result.err, "line 4:.*the lines before it are loaded")
         self.assertNotIn("nothing was written", result.err)
-        self.assertIn("some of the next lines are written", result.err)
-        self.assertEqual(list(self.held()), ["a/1", "a/2", "a/3"])
+        self.assertEqual(list(self.held()), ["a/1", "a/2"])
 
     def test_a_refused_line_outranks_unconfirmed_ones(self):
         self.begin_limited()

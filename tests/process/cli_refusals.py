@@ -41,8 +41,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if path == "/v1/start":  # A write asks this on the side if its answer takes a second.
             self.wfile.write(answer().encode())
             return
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.asked.append(dict(urllib.parse.parse_qsl(query), line=self.command + " " + path))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.asked.append(dict(urllib.parse.parse_qsl(query), line=self.command + " " + path, body=body))
         text = self.server.answers.pop(0) if self.server.answers else answer()
         with contextlib.suppress(OSError):
             self.wfile.write((text or "").encode())
@@ -122,9 +122,14 @@ class SetAnswersTest(CommandFixture):
 
     def test_prefix_deletes_only_what_was_listed(self):
         listed = "".join('{"key":"%s","count":1,"values":[],"context":"c%s"}\n' % (key, key) for key in "ab")
-        asked = self.asked("delete --all --received-by 1", OK, refusal(405, USAGE), answer(listed))[2:]
-        self.assertEqual([(each["key"], each["context"], each.get("received_by")) for each in asked],
-                         [("a", "ca", None), ("b", "cb", "1")])
+        written = answer('{"dot":"n1:1"}\n')
+        for not_batched in (refusal(404, USAGE), answer('{"error":"the argument deletes is not known"}\n', 400, USAGE),
+                            answer('{"error":"the condition does not hold"}\n', 412, 5)):
+            batch, *asked = self.asked("delete --all --received-by 1", OK, refusal(405, USAGE), answer(listed),
+                                       not_batched, written, written)[2:]
+            self.assertEqual(batch["body"], b"a\t\\N\t\tif-match=ca\n")
+            self.assertEqual([(each["key"], each["context"], each.get("if"), each.get("received_by")) for each in asked],
+                             [("a", "ca", None, None), ("b", "cb", None, "1")])
         self.assertEqual(len(self.asked("delete --all", NO, answer(listed), refusal(507, NO))), 2)
         self.assertEqual(len(self.asked("delete --all", INPUT_OUTPUT, answer(listed, missing=1))), 1)
         self.assertNotEqual(gossip(*self.command("delete --all", answer(listed + "nonsense\n"))).code, OK)
