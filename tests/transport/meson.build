@@ -7,7 +7,7 @@ programs = {
   'sources': {'joined': 'library'},
   'system_time': {},
   'udp': {},
-  'udp_faults': {},
+  'udp_faults': {'wrap': ['setsockopt']},
   'udp_network': {},
   'virtual_network': {'with': fast_lab, 'wrap': allocations},
 }

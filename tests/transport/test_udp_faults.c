@@ -362,6 +362,35 @@ static void test_address_becomes_ready(void **state)
     assert_int_equal(binding.calls, 2);
 }
 
+static int counter_failure; /* The errno with which SO_RXQ_OVFL is refused next, or 0. */
+
+int __real_setsockopt(int socket, int level, int option, const void *value, socklen_t size);
+int __wrap_setsockopt(int socket, int level, int option, const void *value, socklen_t size);
+
+int __wrap_setsockopt(int socket, int level, int option, const void *value, socklen_t size)
+{
+    if (counter_failure == 0 || level != SOL_SOCKET || option != SO_RXQ_OVFL)
+        return __real_setsockopt(socket, level, option, value, size);
+    errno = counter_failure;
+    counter_failure = 0;
+    return -1;
+}
+
+/* As under qemu-user. */
+static void test_system_does_not_count_drops(void **state)
+{
+    struct gossip_transport *node;
+
+    (void)state;
+    if (sizeof(long) == 4)
+        skip(); /* There glibc gives setsockopt() another name. */
+    counter_failure = ENOMEM;
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &node), GOSSIP_ERR_NOMEM);
+    counter_failure = ENOPROTOOPT;
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &node), GOSSIP_OK);
+    node->ops->close(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,6 +403,7 @@ int main(void)
         cmocka_unit_test(test_dropped_counts),
         cmocka_unit_test(test_impossible_senders),
         cmocka_unit_test(test_address_becomes_ready),
+        cmocka_unit_test(test_system_does_not_count_drops),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
