@@ -10,6 +10,7 @@ example_dependencies = {
   'presence': [],
   'seats': [],
   'store_custom': [],
+  'transport_serial': [],
   'update': [],
 }
 uv = dependency('libuv', required: false)
