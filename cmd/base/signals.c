@@ -1,5 +1,8 @@
 #include "cmd/base/signals.h"
 
+#include <assert.h>
+#include <stddef.h>
+
 static void add_unless_ignored(sigset_t *signals, int number)
 {
     struct sigaction action;
@@ -14,4 +17,10 @@ void signals_to_end(sigset_t *ret_signals)
     sigaddset(ret_signals, SIGTERM);
     add_unless_ignored(ret_signals, SIGINT);
     add_unless_ignored(ret_signals, SIGHUP);
+}
+
+const char *signals_name(int number)
+{
+    assert(number == SIGTERM || number == SIGINT || number == SIGHUP);
+    return number == SIGTERM ? "TERM" : number == SIGINT ? "INT" : "HUP";
 }

@@ -11,4 +11,7 @@
  * the background, and nohup with SIGHUP. Blocked, they would be reported all the same. */
 void signals_to_end(sigset_t *ret_signals);
 
+/* The name of one of these three, without "SIG". */
+const char *signals_name(int number);
+
 #endif

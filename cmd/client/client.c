@@ -5,10 +5,10 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cmd/base/kernel.h"
 #include "cmd/base/now.h"
 #include "cmd/base/ticker.h"
 #include "store/base/lock.h"
@@ -75,7 +75,7 @@ static int open_process(int descriptor)
     if (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.pid <= 0)
         return -1;
     ticker_follow(peer.pid);
-    return pidfd_open(peer.pid, 0);
+    return kernel_open_process(peer.pid);
 }
 
 enum exit_code client_connect(const struct directory *directory, struct client *ret_client)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/kernel.h"
 #include "gossip/format/identity.h"
 
 static enum exit_code report(int result, const struct complaint *complaint)
@@ -114,7 +115,7 @@ bool directory_rename(const struct directory *directory, const char *from, const
     int at = directory->descriptor;
     struct stat status;
 
-    if (renameat2(at, from, at, to, RENAME_NOREPLACE) == 0)
+    if (kernel_rename_new(at, from, to))
         return true;
     if (errno != EINVAL && errno != ENOSYS)
         return false;

@@ -1,4 +1,4 @@
-embed_page = executable('embed-page', 'embed.c')
+embed_page = executable('embed-page', 'embed.c', native: meson.is_cross_build())
 
 # The diagram, for the page of a run and the live page. Scripts are joined in this order.
 diagram_style = files('page/diagram.css')

@@ -26,7 +26,7 @@ server_sources = files(
   'api/log.c',
   'api/membership.c',
   'api/metrics.c',
-  'api/microhttpd.c',
+  get_option('microhttpd') == 'load' ? 'api/microhttpd.c' : 'api/microhttpd_linked.c',
   'api/named.c',
   'api/openapi.c',
   'api/page.c',

@@ -35,7 +35,7 @@ static bool is_signalled(struct gossip_server *server)
     while (server->is_own_ready &&
            read(server->own, &signal, sizeof(signal)) == (ssize_t)sizeof(signal)) {
         log_begin(server->log, MESSAGE_SIGNAL);
-        log_add(server->log, FIELD_SIGNAL, sigabbrev_np((int)signal.ssi_signo));
+        log_add(server->log, FIELD_SIGNAL, signals_name((int)signal.ssi_signo));
         log_end(server->log);
         is = true;
     }

@@ -15,7 +15,7 @@ if scdoc.found()
     'gossip-files.1': ['man', '4'],
     'gossip-lab.1': ['man', '5'],
   }
-  foreach name, arguments : with_command ? pages_of_verbs : {}
+  foreach name, arguments : with_pages ? pages_of_verbs : {}
     man_pages += custom_target(name, output: name, command: [make_page, pages, arguments],
       capture: true, install: true, install_dir: get_option('mandir') / 'man1')
   endforeach
@@ -35,7 +35,7 @@ if scdoc.found()
   endforeach
 endif
 
-if with_command
+if with_pages
   run_target('reference', command: [find_program('renew.sh'), pages,
     files('../reference/cli.md', '../explanation/concepts.md')])
 endif

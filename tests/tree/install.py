@@ -23,7 +23,7 @@ HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "membership.h", "
 # What people read and shells complete by, which may be any number of files.
 SHARED = re.compile(r"share/(man|bash-completion|zsh|fish|doc)/.+")
 EXAMPLES = ["cart.c", "chat.c", "editors.c", "embed.c", "embed_thread.c", "merges.c", "order_states.c",
-            "presence.c", "seats.c", "store_custom.c"]
+            "presence.c", "seats.c", "store_custom.c", "transport_serial.c"]
 # Of the museum, which is in nothing, and of virtual worlds, which the command has for its
 # experiments: by the beginnings of their names.
 NOT_SHIPPED = re.compile(r"\bmuseum_\w*")
@@ -168,7 +168,7 @@ def check_readme(root, place, library, packages):
 
 
 def check_other_builds(root, place, compiler, prefix, packages):
-    """A static program, a project of CMake, and the library's files with musl."""
+    """A static program, a project of CMake, all files with musl, and the needs of glibc."""
     source = place / "embed.c"
     run(compiler, "-static", "-o", place / "static", source,
         *run("pkg-config", "--static", "--cflags", "--libs", "gossip", **packages).split())
@@ -189,12 +189,19 @@ def check_other_builds(root, place, compiler, prefix, packages):
     # musl-gcc does not look among the headers of glibc, where those of our dependencies are.
     headers = place / "headers"
     headers.mkdir()
-    for name in "sodium", "sodium.h", "sqlite3.h", "protobuf-c":
+    for name in "sodium", "sodium.h", "sqlite3.h", "protobuf-c", "microhttpd.h", "jansson.h", \
+            "jansson_config.h", "linux", "asm-generic":
         (headers / name).symlink_to("/usr/include/" + name)
+    (headers / "asm").symlink_to(f"/usr/include/{run('gcc', '-print-multiarch').strip()}/asm")
     run("protoc-c", f"--proto_path={prefix}/share/gossip", f"--c_out={headers}", "wire.proto")
     run("musl-gcc", "-std=c11", "-D_GNU_SOURCE", '-DGOSSIP_VERSION="0"', "-DGOSSIP_OWN_VERSION=0",
         "-fsyntax-only", "-Werror", f"-I{root}", f"-I{headers}",
-        *(path for folder in ("gossip", "store", "transport") for path in (root / folder).rglob("*.c")))
+        *(path for folder in ("gossip", "store", "transport", "cmd") for path in (root / folder).rglob("*.c")))
+    # From 2.38 on, glibc gives old functions such as strtol() new symbols.
+    if int(os.confstr("CS_GNU_LIBC_VERSION").split(".")[1]) < 38:
+        needs = run("nm", "-D", "--undefined-only", prefix / "bin/gossip", *prefix.rglob("libgossip*.so"))
+        if newer := re.findall(r"\w+@GLIBC_2\.3[5-7]", needs):
+            raise Fault(f"glibc 2.34 does not have {newer}")
 
 
 def check(root, build, compiler, place):

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -16,6 +15,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
+#include "cmd/base/kernel.h"
 
 enum { END_MS = 10000 };
 
@@ -55,7 +55,7 @@ static bool close_others(int a, int b, int c)
     for (int i = STDERR_FILENO + 1; i < largest; i++)
         if (i != a && i != b && i != c)
             close(i);
-    close_range((unsigned)largest + 1, ~0U, 0);
+    kernel_close_from(largest + 1);
     return are_closed;
 }
 
@@ -175,7 +175,7 @@ static int open_process(int socket)
 
     if (getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.pid <= 0)
         return -1;
-    return pidfd_open(peer.pid, 0);
+    return kernel_open_process(peer.pid);
 }
 
 /* Waits until the experiment's process has ended: it answers `down` just before. */
