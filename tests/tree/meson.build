@@ -18,6 +18,7 @@ scripts = {
   'pages': {'args': [gossip_command, pages, 'Texts'], 'quick': true},
   'pages_sessions': {'file': 'pages.py', 'args': [gossip_command, pages, 'Sessions'], 'alone': true,
     'quick': true},
+  'prerequisites': {'args': [], 'suites': ['structure']},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},
 }
 

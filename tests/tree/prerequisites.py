@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""What scripts/setup and Meson do on a machine that lacks something. apt and dpkg are mocks."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+NOBODY = 65534
+
+
+class Prerequisites(unittest.TestCase):
+    def setUp(self):
+        place = tempfile.TemporaryDirectory(prefix="gossip-")
+        self.addCleanup(place.cleanup)
+        self.place = Path(place.name)
+        self.place.chmod(0o755)
+
+    def set_up_with(self, **changes):
+        """Runs scripts/setup as an ordinary user. No tool is from a package, and None is a missing one."""
+        tools = dict.fromkeys("cc meson ninja pkg_config python3 curl protoc_c scdoc".split(), "")
+        for name, code in (tools | {"dpkg_query": "exit 1", "apt_get": "exit 1"} | changes).items():
+            if code is not None:
+                tool = self.place / name.replace("_", "-")
+                tool.write_text(f"#!/bin/sh\n{code}\n")
+                tool.chmod(0o755)
+        for name in "awk bash cat cmp dirname env mktemp rm true".split():
+            (self.place / name).symlink_to(shutil.which(name))
+        Path(shutil.copy(ROOT / "scripts/setup", self.place)).chmod(0o755)
+        done = subprocess.run(["./setup"], cwd=self.place, env={"PATH": str(self.place)}, text=True,
+                              user=None if os.geteuid() else NOBODY, stdin=subprocess.DEVNULL,
+                              capture_output=True, check=False)
+        return done.returncode, done.stderr.strip().rpartition("\n")[2].strip()
+
+    def test_tools_on_the_path_are_enough(self):
+        self.assertEqual(self.set_up_with(), (0, ""))
+
+    def test_an_optional_tool_is_a_warning(self):
+        self.assertEqual(self.set_up_with(scdoc=None),
+                         (0, "scripts/setup: going on without these optional packages: scdoc"))
+
+    def test_what_is_needed_is_named(self):
+        self.assertEqual(self.set_up_with(ninja=None, pkg_config='[ "$2" != sqlite3 ]'),
+                         (1, "apt-get install ninja-build libsqlite3-dev"))
+
+    def test_apt_lacks_an_optional_package(self):
+        self.assertEqual(self.set_up_with(ninja=None, scdoc=None, sudo='shift; "$@"',
+                                          apt_get='case "$*" in *scdoc*) exit 100; esac'),
+                         (0, "scripts/setup: going on without these optional packages: scdoc"))
+
+    def test_apt_lacks_a_needed_package(self):
+        self.assertEqual(self.set_up_with(ninja=None, scdoc=None, sudo='shift; "$@"',
+                                          apt_get='case "$*" in *ninja*) exit 100; esac'),
+                         (1, "scripts/setup: apt-get install failed"))
+
+    def test_old_libraries(self):
+        for name, version in ("sqlite3", "3.37.2"), ("jansson", "2.13.1"):
+            (self.place / f"{name}.pc").write_text(f"Name: x\nDescription: x\nVersion: {version}\n")
+        done = subprocess.run(["meson", "setup", self.place / "build", ROOT], capture_output=True, text=True,
+                              env=os.environ | {"PKG_CONFIG_PATH": str(self.place)}, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, "needs sqlite3 3.40 or newer, jansson 2.14 or newer.* static command")
+
+
+if __name__ == "__main__":
+    unittest.main()
