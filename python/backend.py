@@ -133,6 +133,11 @@ def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
         notices[f"{NAME}.dist-info/licenses/{package or name}"] = (
             f"{name} is from the Debian package {package} {source}.\n\n".encode()
             + (notice.read_bytes() if notice.is_file() else b""))
+    # For the LGPL and other common licences, Debian's notices only point to a file of the system.
+    for common in re.findall(rb"/usr/share/common-licenses/[\w.-]*\w", b"\n".join(notices.values())):
+        text = Path(common.decode())
+        if text.is_file():
+            notices[f"{NAME}.dist-info/licenses/common-licenses/{text.name}"] = text.read_bytes()
     minor = max(map(int, re.findall(r"GLIBC_2\.(\d+)", output("readelf", "-V", *files.values()))))
     return notices, f"manylinux_2_{minor}_{os.uname().machine}"
 

@@ -145,6 +145,12 @@ def check_tag(venv, is_bundled):
         outside = [name for name, path in re.findall(r"(\S+) => (\S+)", run("ldd", file)) if str(venv) not in path]
         assert set(outside) <= {"libc.so.6", "libm.so.6"}, file
         assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", run("objdump", "-T", file)))) <= int(tag[1])
+    if tag:
+        assert int(tag[1]) <= 34 or os.confstr("CS_GNU_LIBC_VERSION") != "glibc 2.36"  # That of Debian 12.
+        texts = " ".join(word for path in packages.glob("gossip*/licenses/*/*") for word in path.read_text().split())
+        for title in ("GNU LESSER GENERAL PUBLIC LICENSE Version 2.1,", "GNU LESSER GENERAL PUBLIC LICENSE Version 3,",
+                      "GNU GENERAL PUBLIC LICENSE Version 3,"):
+            assert title in texts
 
 
 def check_tools(venv):
