@@ -324,7 +324,7 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
     error = terms->is_conditional ? seen_judge(node, terms) : GOSSIP_OK;
     if (error < 0)
         return error;
-    if (terms->has_seen || terms->has_context)
+    if (terms->has_seen || (terms->has_context && error != SEEN_ALL))
         return write_as_seen(node, terms, fields);
     return publish_fields(node, &fields);
 }

@@ -283,11 +283,16 @@ int seen_judge(struct gossip_node *node, const struct publish_terms *terms)
     struct gossip_dot dot;
     int error = key_index_prepare(node);
     bool is_met;
+    bool is_one;
 
     if (error >= 0)
         error = siblings_find(node, terms->key, &node->have, &siblings);
     is_met = meets_condition(terms, &siblings);
+    is_one = siblings.count == 1;
     siblings_clear(&siblings);
+    /* The only sibling of a key with one author has seen all other writes of that key. */
+    if (error >= 0 && is_met && is_one && terms->has_context)
+        return siblings_find_sole(node, terms->key, &node->have, &dot);
     if (error < 0 || is_met)
         return error;
     /* A context of another key can never match. Return INVALID for it, since after STALE the writer

@@ -32,7 +32,10 @@ int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, st
 int seen_complete(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
 
 /* Judges the condition of a write by all events here, also those of the present batch. STALE (it
- * does not hold), INVALID (the context is of another key), INDEXING, DAMAGED, IO, NOMEM. */
+ * does not hold), INVALID (the context is of another key), INDEXING, DAMAGED, IO, NOMEM. Returns
+ * SEEN_ALL instead of OK if it is cheap to tell that the context spares nothing, so that the event
+ * can be written without it. */
+enum { SEEN_ALL = 1 };
 int seen_judge(struct gossip_node *node, const struct publish_terms *terms);
 
 /* Finds what a delete must spare so that it replaces only terms->expires. NOT_FOUND (that is no
