@@ -159,6 +159,24 @@ const char *gossip_values_context(const struct gossip_values *values);
 /* Closes them. NULL is allowed. */
 void gossip_values_close(struct gossip_values *values);
 
+/* The puts and deletes of one key that the node held at the opening, and that count. */
+struct gossip_history;
+
+/* Opens the history of key. *ret_history is the caller's to close, before gossip_destroy(). Errors
+ * as of gossip_values_open(). */
+int gossip_history_open(struct gossip *gossip, const char *key,
+                        struct gossip_history **ret_history);
+
+/* Shows the next write, which is lent until the next call. Returns 1, or 0 at the end. The write
+ * that was delivered last comes first. Of pruned writes only the values as of the floor are left,
+ * and they come last. *ret_is_present says that nothing has replaced the write. PRUNED (the floor
+ * has risen; open it again), and the errors of gossip_values_next(). */
+int gossip_history_next(struct gossip_history *history, struct gossip_value *ret_value,
+                        bool *ret_is_present);
+
+/* Closes it. NULL is allowed. */
+void gossip_history_close(struct gossip_history *history);
+
 /* Writes the key of an event, with a final NUL. Returns 1, or 0 if the event has none. An event
  * with a key and without data is a delete. Events that were shown stay valid. NOT_FOUND, PRUNED,
  * IO, DAMAGED, NOMEM. */

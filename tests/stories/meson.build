@@ -57,6 +57,7 @@ programs = {
   'stories_values': {'suites': ['long']},
   'suspicion': {'joined': 'worlds', 'timeout': 600},
   'ttl': {},
+  'undo': {'timeout': 600},
   'values_rules': {'joined': 'values', 'timeout': 600},
   'values_schedules': {'joined': 'values', 'timeout': 600},
   'view': {},
