@@ -13,6 +13,9 @@ enum {
     /* A search from the end must find all events before it can show the first one. If it finds more
      * than this and there is no limit, we read the log from the start instead. */
     FOUND_MAX = 100000,
+
+    /* The index reads events out of order. For more than this, reading the log is about as fast. */
+    KEYED_MAX = 20000,
 };
 
 struct log_search {
@@ -20,7 +23,10 @@ struct log_search {
     enum gossip_log_kind kind;
     struct log_filter filter;
     struct gossip_vclock ends;
-    struct newest *newest;  /* Searches from the end; NULL if done or not used. */
+    struct newest *newest; /* Searches from the end; NULL if done or not used. */
+    /* For a prefix, the index is searched in turns with newest, and the faster one wins. Once it
+     * has found all, it takes the place of newest. NULL if done or not used. */
+    struct key_log *keyed;
     struct gossip_log *log; /* Reads from the start; NULL if not used. */
     size_t limit;           /* 0: no limit. */
     struct log_found found;
@@ -53,6 +59,8 @@ static int open_newest(struct log_search *search)
     const struct log_filter *filter = &search->filter;
     int error = find_ends(search);
 
+    if (error >= 0 && filter->is_keyed && search->kind == GOSSIP_LOG_EVENTS)
+        error = key_log_open(search->gossip, filter->prefix, KEYED_MAX, &search->keyed);
     if (error < 0)
         return error;
     return newest_open(
@@ -91,6 +99,7 @@ void log_search_close(struct log_search *search)
     if (!search)
         return;
     newest_close(search->newest);
+    key_log_close(search->keyed);
     if (search->log)
         gossip_log_close(search->log);
     log_filter_clear(&search->filter);
@@ -112,6 +121,32 @@ static int matches(struct log_search *search, const struct gossip_event *event)
     return found <= 0 ? found : strncmp(key, filter->prefix, strlen(filter->prefix)) == 0;
 }
 
+static void close_keyed(struct log_search *search)
+{
+    key_log_close(search->keyed);
+    search->keyed = NULL;
+}
+
+static int look_in_index(struct log_search *search)
+{
+    int state = key_log_search(search->keyed, LOOK_AT_ONCE);
+
+    if (state == KEY_LOG_GIVEN_UP)
+        close_keyed(search);
+    if (state == KEY_LOG_FOUND) {
+        newest_close(search->newest);
+        search->newest = NULL;
+        log_found_clear(&search->found);
+    }
+    return state < 0 ? state : GOSSIP_OK;
+}
+
+static int step_back(struct log_search *search, struct gossip_event *ret_event)
+{
+    return search->newest ? newest_next(search->newest, ret_event)
+                          : key_log_next(search->keyed, ret_event);
+}
+
 /* Searches from the newest event back. Returns 0 when all matching events are found. */
 static int look_back(struct log_search *search)
 {
@@ -119,13 +154,14 @@ static int look_back(struct log_search *search)
     struct gossip_event event;
 
     for (int i = 0; i < LOOK_AT_ONCE; i++) {
-        int result = search->found.count < most ? newest_next(search->newest, &event) : 0;
+        int result = search->found.count < most ? step_back(search, &event) : 0;
 
         if (result < 0)
             return result;
         if (result == 0) {
             newest_close(search->newest);
             search->newest = NULL;
+            close_keyed(search);
             if (search->limit > 0 || search->found.count < most)
                 return 0;
             log_found_clear(&search->found);
@@ -154,8 +190,10 @@ static int read_on(struct log_search *search, struct gossip_event *ret_event)
 static int find_next(struct log_search *search, struct gossip_event *ret_event)
 {
     struct gossip_dot dot;
-    int result = search->newest ? look_back(search) : 0;
+    int result = search->newest && search->keyed ? look_in_index(search) : 0;
 
+    if (result >= 0 && (search->newest || search->keyed))
+        result = look_back(search);
     if (result < 0)
         return result;
     if (search->log)
