@@ -122,8 +122,8 @@ void json_event(const struct names *names, const struct gossip_event *event,
     json_close(ret_text);
 }
 
-static void put_written(struct text *text, const char *field, const struct names *names,
-                        const struct gossip_value *value)
+void json_open_value(struct text *text, const char *field, const struct names *names,
+                     const struct gossip_value *value)
 {
     json_open(text, field);
     put_dot(text, "dot", names, value->dot);
@@ -132,6 +132,12 @@ static void put_written(struct text *text, const char *field, const struct names
     if (value->ttl_ms > 0)
         json_put_number(text, "ttl_ms", value->ttl_ms);
     put_data(text, value->data, value->data_size);
+}
+
+static void put_written(struct text *text, const char *field, const struct names *names,
+                        const struct gossip_value *value)
+{
+    json_open_value(text, field, names, value);
     json_close(text);
 }
 

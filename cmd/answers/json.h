@@ -29,6 +29,9 @@ bool json_read_cursor(const char *data, size_t size, struct text *ret_text);
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
                 bool only_newest, const struct gossip_event *base, bool is_base_pruned,
                 bool has_delete, size_t *ret_count, struct text *ret_text);
+/* As json_open(), with the members that each of those values has. */
+void json_open_value(struct text *text, const char *field, const struct names *names,
+                     const struct gossip_value *value);
 /* A key, and how many values it has. */
 void json_key(const char *key, size_t count, struct text *ret_text);
 
@@ -56,6 +59,22 @@ char *json_read_author(const char *data, size_t size);
  * ret_values in either case. */
 bool json_read_values(const char *data, size_t size, struct json_values *ret_values);
 void json_values_clear(struct json_values *values);
+
+/* A line of GET /v1/undo. */
+struct json_step {
+    char *action;
+    char *why; /* NULL for a put or a delete. */
+    struct json_values now;
+    struct json_values old; /* With the key and its context. */
+};
+
+/* Returns false if the line is not valid, or without memory. Clear ret_step in either case. */
+bool json_read_step(const char *data, size_t size, struct json_step *ret_step);
+void json_step_clear(struct json_step *step);
+
+#define JSON_NO_ROW                                                                                \
+    "this is no whole line of `gossip view --json`, and no key with a value; write one such as "   \
+    "{\"key\":\"k\",\"value\":\"v\"}"
 
 /* Reads a line of a view, of any origin; it needs only key, and data in values. The lines reset and
  * current have no key, and set *is_open. Returns what is wrong, or NULL. Clear ret_values. */

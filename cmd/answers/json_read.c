@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/json_members.h"
 #include "cmd/args/when.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/base64.h"
@@ -268,36 +269,55 @@ static bool read_value(const json_t *object, struct json_value *ret_value)
     return is_whole && ret_value->dot && ret_value->time && ret_value->data;
 }
 
+static bool read_list(const json_t *list, struct json_values *values)
+{
+    bool is_whole;
+
+    values->items = calloc(json_array_size(list) + 1, sizeof(*values->items));
+    is_whole = values->items != NULL;
+    for (; is_whole && values->count < json_array_size(list); values->count++)
+        is_whole = read_value(json_array_get(list, values->count), &values->items[values->count]);
+    return is_whole;
+}
+
+bool json_read_step(const char *data, size_t size, struct json_step *ret_step)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    struct json_step step = {
+        .action = copy_string(object, "action"),
+        .why = copy_string(object, "why"),
+        .old = {.key = copy_string(object, "key"), .context = copy_string(object, "context")}};
+    bool is_whole = step.action && step.old.key && step.old.context &&
+                    read_list(json_object_get(object, "now"), &step.now) &&
+                    read_list(json_object_get(object, "old"), &step.old);
+
+    json_decref(object);
+    *ret_step = step;
+    return is_whole;
+}
+
+void json_step_clear(struct json_step *step)
+{
+    free(step->action);
+    free(step->why);
+    json_values_clear(&step->now);
+    json_values_clear(&step->old);
+    *step = (struct json_step){0};
+}
+
 bool json_read_values(const char *data, size_t size, struct json_values *ret_values)
 {
     json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
     const json_t *list = json_object_get(object, "values");
-    struct json_values values = {.context = copy_string(object, "context"),
-                                 .items = calloc(json_array_size(list) + 1, sizeof(*values.items))};
-    bool is_whole = json_is_array(list) && values.context && values.items;
+    struct json_values values = {.context = copy_string(object, "context")};
+    bool is_whole = json_is_array(list) && values.context && read_list(list, &values);
 
-    for (; is_whole && values.count < json_array_size(list); values.count++)
-        is_whole = read_value(json_array_get(list, values.count), &values.items[values.count]);
     if (is_whole && json_object_get(object, "base"))
         is_whole = read_value(json_object_get(object, "base"), &values.base);
     values.is_base_pruned = json_is_true(json_object_get(object, "base_pruned"));
     json_decref(object);
     *ret_values = values;
     return is_whole;
-}
-
-/* jansson takes up to 200 bytes for each part of a text. */
-static bool has_few_parts(const char *at)
-{
-    bool is_quoted = false;
-    size_t parts = 0;
-
-    for (; (at = strpbrk(at, is_quoted ? "\"\\" : "\",[{")) != NULL; at++) {
-        is_quoted ^= *at == '"';
-        parts += !is_quoted;
-        at += *at == '\\' && at[1];
-    }
-    return parts <= 100000;
 }
 
 static const char *read_loaded(const json_t *object, struct json_values *values)
@@ -307,8 +327,7 @@ static const char *read_loaded(const json_t *object, struct json_values *values)
     values->key = copy_string(object, "key");
     values->items = calloc(json_array_size(list) + 1, sizeof(*values->items));
     if (!values->key || !values->items || !json_is_array(list))
-        return "this is no whole line of `gossip view --json`; write one such as "
-               "{\"key\":\"k\",\"values\":[{\"data\":\"v\"}]}";
+        return JSON_NO_ROW;
     if (strlen(values->key) != json_string_length(json_object_get(object, "key")))
         return "the key has a zero byte; remove that";
     while (values->count < json_array_size(list)) {
@@ -330,9 +349,7 @@ static const char *read_loaded(const json_t *object, struct json_values *values)
 
 const char *json_read_loaded(const char *line, bool *is_open, struct json_values *ret_values)
 {
-    json_t *object = has_few_parts(line)
-                         ? json_loads(line, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, NULL)
-                         : NULL;
+    json_t *object = json_loads(line, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, NULL);
     bool is_reset = json_object_get(object, "reset") != NULL;
     const char *fault = NULL;
 
@@ -409,4 +426,47 @@ bool json_read_listed(const char *data, size_t size, struct text *ret_text)
     }
     json_decref(object);
     return is_read && !ret_text->failed;
+}
+
+static enum json_kind kind_of(const json_t *value)
+{
+    static const enum json_kind kinds[] = {
+        [JSON_OBJECT] = KIND_OBJECT,  [JSON_ARRAY] = KIND_OTHER, [JSON_STRING] = KIND_STRING,
+        [JSON_INTEGER] = KIND_NUMBER, [JSON_REAL] = KIND_NUMBER, [JSON_TRUE] = KIND_TRUE,
+        [JSON_FALSE] = KIND_OTHER,    [JSON_NULL] = KIND_NULL};
+
+    return kinds[json_typeof(value)];
+}
+
+bool json_read_members(const char *data, size_t size, struct json_members *ret_members)
+{
+    /* Other programs write ids that are too large for the integers of Jansson. */
+    json_t *object = json_loadb(
+        data, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
+    struct json_member *items = calloc(json_object_size(object) + 1, sizeof(*items));
+    const char *name;
+    json_t *value;
+
+    *ret_members = (struct json_members){.items = items, .parsed = object};
+    if (!items)
+        return false;
+    json_object_foreach(object, name, value) items[ret_members->count++] =
+        (struct json_member){name, kind_of(value), json_string_value(value),
+                             json_string_length(value), json_number_value(value)};
+    return true;
+}
+
+void json_members_clear(struct json_members *members)
+{
+    json_decref(members->parsed);
+    free(members->items);
+    *members = (struct json_members){0};
+}
+
+struct json_member json_members_get(const struct json_members *members, const char *name)
+{
+    for (size_t i = 0; i < members->count; i++)
+        if (strcmp(members->items[i].name, name) == 0)
+            return members->items[i];
+    return (struct json_member){0};
 }

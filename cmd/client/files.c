@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "cmd/base/child.h"
 #include "cmd/base/input.h"
 #include "gossip/format/identity.h"
 #include "gossip/retention.h"
@@ -125,6 +126,29 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
     *ret_files = files;
     free(log);
     free(path);
+    return code;
+}
+
+enum exit_code files_use_backup(const char *backup,
+                                enum exit_code (*use)(void *context, struct files *files),
+                                void *context)
+{
+    struct directory directory;
+    struct files files;
+    char *place = NULL;
+    enum exit_code code = child_make_place(input_name(backup), "gossip-backup", &place);
+
+    if (code == EXIT_OK)
+        code = directory_open(place, EXIT_CONFIGURATION, &directory);
+    if (code == EXIT_OK) {
+        code = files_open_copy(&directory, DIRECTORY_STORE, backup, &files);
+        if (code == EXIT_OK) {
+            code = use(context, &files);
+            files_close(&files);
+        }
+        directory_close(&directory);
+    }
+    child_remove_place(place);
     return code;
 }
 

@@ -29,6 +29,13 @@ enum exit_code files_open(const struct directory *directory, struct complaint *r
  * node's key. The identity then has no secrets. Prints errors. */
 enum exit_code files_open_copy(const struct directory *directory, const char *file,
                                const char *backup, struct files *ret_files);
+
+/* Opens such a copy in a temporary directory, since opening a store may change it. Calls use, and
+ * removes the copy. */
+enum exit_code files_use_backup(const char *backup,
+                                enum exit_code (*use)(void *context, struct files *files),
+                                void *context);
+
 void files_close(struct files *files);
 
 /* Whether the node has stopped because another process used its key. Such a node does not

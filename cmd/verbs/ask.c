@@ -127,7 +127,8 @@ static void complain_of_answer(const char *data, size_t size, int status)
 
     if (json_read_error(data, size, &message) && !message.failed)
         complain("%s%s",
-                 status == 400 && strstr(message.data, " is not known; nothing was done")
+                 (status == 400 && strstr(message.data, " is not known; nothing was done")) ||
+                         (status == 404 && strstr(message.data, "there is nothing at this path"))
                      ? "the node is older than this command, so upgrade it: "
                      : "",
                  message.data);
@@ -405,10 +406,12 @@ static enum exit_code write_response(const struct ask *ask, const struct api_res
     return output_finish(&output, code);
 }
 
+/* directory is NULL for a backup. */
 static enum exit_code ask_files(const struct ask *ask, const struct directory *directory,
                                 struct files *files)
 {
-    bool has_cluster_key = faccessat(directory->descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0;
+    bool has_cluster_key =
+        directory && faccessat(directory->descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0;
     struct api_argument arguments[ASK_ARGUMENTS_MAX + 2] = {
         {"colour", wants_colour(ask) ? "1" : "0", 1}};
     size_t count = 1;
@@ -511,10 +514,16 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
     return code;
 }
 
+static enum exit_code ask_backup(void *context, struct files *files)
+{
+    return ask_files(*(const struct ask **)context, NULL, files);
+}
+
 enum exit_code ask(const struct ask *ask, const char *path)
 {
     struct tries tries = {.start_ms = now_ms()};
-    enum exit_code code = ask_once(ask, path, &tries);
+    enum exit_code code =
+        ask->backup ? files_use_backup(ask->backup, ask_backup, &ask) : ask_once(ask, path, &tries);
 
     while (tries.goes_on) {
         tries.goes_on = false;

@@ -31,6 +31,7 @@ struct ask {
     bool wants_complete;  /* For reads: wait up to retry_ms until the node has its values. */
     bool plain;
     bool files;          /* Works on a stopped node too. */
+    const char *backup;  /* Ask this file instead of the directory; or NULL. */
     struct text *answer; /* Write the answer here; NULL: to standard output. */
     const char *out;     /* Write the answer to this file, which must not exist. */
     /* Or pass it to take, block by block, until take returns false. */
@@ -61,6 +62,13 @@ struct ask {
     {                                                                                              \
         .name = "complete", .since = 5, OPTION_FLAG(type, question.wants_complete),                \
         .text = "wait until the node has its values; a new or restarted one may lack some"         \
+    }
+#define ASK_BACKUP_OPTION(type)                                                                    \
+    {                                                                                              \
+        .name = "backup", .value = "FILE", .since = 5, .offers = OFFER_FILE,                       \
+        OPTION_TEXT(type, question.backup),                                                        \
+        .text = "read a file of `gossip backup` instead of a node; this needs room for a copy in " \
+                "TMPDIR"                                                                           \
     }
 #define ASK_TIMEOUT(type) OPTION_SECONDS(type, question.retry_ms, 0, ASK_RETRY_MAX_MS)
 

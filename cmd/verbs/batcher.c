@@ -10,7 +10,8 @@
 /* Escapes can double the bytes of keys and values, and each line has a few more. */
 enum { BYTES_MAX = API_BODY_MAX / 2 - 32 * BATCHER_ROWS_MAX };
 
-#define WRITTEN "{\"dot\":\""
+#define DOT     "\"dot\":\""
+#define WRITTEN "{" DOT
 #define UNMET   "{\"error\":\"" BATCH_UNMET
 
 bool shared_prefix_note(struct shared_prefix *prefix, const char *key)
@@ -30,6 +31,16 @@ bool shared_prefix_note(struct shared_prefix *prefix, const char *key)
     return true;
 }
 
+struct batch_row batcher_row_of(const struct json_values *values, size_t index)
+{
+    if (values->count == 0)
+        return (struct batch_row){.key = values->key, .deletes = true};
+    return (struct batch_row){.key = values->key,
+                              .data = (const char *)values->items[index].data,
+                              .size = values->items[index].size,
+                              .ttl_ms = values->items[index].ttl_ms};
+}
+
 static bool begins(const char *line, const char *start)
 {
     return strncmp(line, start, strlen(start)) == 0;
@@ -38,6 +49,21 @@ static bool begins(const char *line, const char *start)
 static bool is_plain_put(const struct batch_row *row)
 {
     return !row->deletes && !row->context && row->condition == GOSSIP_ALWAYS;
+}
+
+/* An error that names an event says that it is written all the same. */
+static void take_unconfirmed(struct batcher *batcher, const char *key, const char *line)
+{
+    const char *member = strstr(line, DOT);
+    char *dot;
+
+    if (!member)
+        return;
+    dot = room_copy(member + strlen(DOT), strcspn(member + strlen(DOT), "\""));
+    batcher->written++;
+    /* The request has failed already, so a further error changes nothing. */
+    (void)batcher->take(batcher->taker, &(struct batcher_result){.key = key, .dot = dot});
+    free(dot);
 }
 
 /* Takes the line that answers a row. code is that of the whole request. */
@@ -52,10 +78,11 @@ static enum exit_code take_line(struct batcher *batcher, const struct batcher_it
         result.dot = room_text(&text);
         batcher->written++;
     }
-    if (result.dot || begins(line, UNMET)) {
-        code = batcher->take ? batcher->take(batcher->taker, &result) : EXIT_OK;
+    if (result.dot || (begins(line, UNMET) && item->row.condition != GOSSIP_ALWAYS)) {
+        code = batcher->take(batcher->taker, &result);
     } else if (code != EXIT_OK && json_read_error(line, strlen(line), &text)) {
         complain("%s", room_text(&text));
+        take_unconfirmed(batcher, item->row.key, line);
     } else {
         complain("cannot read the answer of the node on %s; %s", batcher->directory,
                  batcher->question.unsure);
@@ -89,7 +116,7 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
     question.size = row->size;
     question.context = row->context;
     question.received_by = received_by;
-    question.whole = row->condition != GOSSIP_ALWAYS;
+    question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
     ask_add(&question, "key", row->key);
     ask_add_number(&question, "ttl_ms", row->ttl_ms);
     if (row->condition != GOSSIP_ALWAYS)

@@ -23,6 +23,10 @@ struct shared_prefix {
  * not write is always such a one. */
 bool shared_prefix_note(struct shared_prefix *prefix, const char *key);
 
+/* The put of one of the values; or, if there is none, the delete of their key. */
+struct json_values;
+struct batch_row batcher_row_of(const struct json_values *values, size_t index);
+
 struct batcher_item {
     struct batch_row row;
     uint64_t tag;
@@ -32,14 +36,15 @@ struct batcher_item {
 struct batcher_result {
     const char *key;
     const char *dot;  /* NULL: its condition does not hold. */
-    const char *json; /* The node's answer, without a newline. */
+    const char *json; /* The node's answer, without a newline. NULL if it is an error that was
+ printed: the event is written, but too few members have it. */
 };
 
 /* Set the first four fields, and leave the rest zero. */
 struct batcher {
     const char *directory;
     struct ask question; /* What each request has, such as retry_ms and unsure. */
-    enum exit_code (*take)(void *taker, const struct batcher_result *result); /* May be NULL. */
+    enum exit_code (*take)(void *taker, const struct batcher_result *result);
     void *taker;
 
     bool is_unbatched; /* Each row goes alone. The caller may set this. */

@@ -2,14 +2,18 @@
 
 #include <string.h>
 
+#include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/verbs/batcher.h"
 #include "cmd/verbs/keyed.h"
+#include "cmd/verbs/preview.h"
+#include "cmd/verbs/undo_hint.h"
 
 enum { PRINTED_AT_ONCE = 4096 };
 
 struct deleting {
     bool json;
+    struct undo_hint hint;
     struct text keys;  /* Each key and each context ends with a zero byte. */
     struct text lines; /* Not printed yet. The last line is always among them. */
 };
@@ -26,6 +30,9 @@ static enum exit_code take_result(void *taker, const struct batcher_result *resu
     struct deleting *deleting = taker;
     enum exit_code code = EXIT_OK;
 
+    undo_hint_note(&deleting->hint, result->key, result->dot);
+    if (!result->json)
+        return EXIT_OK;
     if (deleting->lines.size >= PRINTED_AT_ONCE)
         code = output_print(&deleting->lines);
     if (code == EXIT_OK)
@@ -59,8 +66,44 @@ static enum exit_code delete_listed(struct deleting *deleting, const char *direc
                                         : batcher_send(&batcher, &row, 0, deletion->received_by);
     }
     batcher_clear(&batcher);
+    if (deleting->json && deleting->lines.size > 0) {
+        deleting->lines.size -= strlen("}\n"); /* The last object gets one more member. */
+        undo_hint_put(&deleting->hint, &deleting->lines);
+        json_close_line(&deleting->lines);
+    }
     printed = output_print(&deleting->lines);
+    undo_hint_finish(&deleting->hint, directory);
     return code == EXIT_OK ? printed : code;
+}
+
+static bool take_previewed(void *preview, const char *line, size_t size)
+{
+    struct json_values held = {0};
+    bool is_open;
+    bool is_read = size > 0 && !json_read_loaded(line, &is_open, &held);
+
+    if (is_read && held.key)
+        preview_note(preview, held.key, &held, &(struct json_values){0});
+    json_values_clear(&held);
+    return is_read;
+}
+
+static enum exit_code check(const struct command_line *line, const struct ask *listing)
+{
+    struct preview preview = {0};
+    struct text json = {0};
+    enum exit_code code = keyed_ask_lines(*listing, line->directory, take_previewed, &preview);
+
+    if (code == EXIT_OK)
+        preview_tell(&preview, "delete");
+    if (code == EXIT_OK && line->json) {
+        json_open(&json, NULL);
+        preview_put_counts(&preview, &json);
+        json_close_line(&json);
+        code = output_print(&json);
+    }
+    preview_clear(&preview);
+    return code;
 }
 
 enum exit_code delete_prefix(const struct command_line *line,
@@ -71,8 +114,11 @@ enum exit_code delete_prefix(const struct command_line *line,
                                 .arguments = {{"prefix", deletion->prefix}, {"dump", "1"}},
                                 .retry_ms = deletion->retry_ms};
     struct deleting deleting = {.json = line->json};
-    enum exit_code code = keyed_ask_lines(listing, line->directory, take_listed, &deleting);
+    enum exit_code code;
 
+    if (deletion->only_checks)
+        return check(line, &listing);
+    code = keyed_ask_lines(listing, line->directory, take_listed, &deleting);
     if (code == EXIT_OK)
         code = delete_listed(&deleting, line->directory, deletion);
     text_clear(&deleting.keys);

@@ -11,6 +11,7 @@ struct prefix_deletion {
     uint32_t retry_ms; /* These two are as in struct ask. */
     uint64_t received_by;
     bool fails_over;
+    bool only_checks;
 };
 
 /* Lists the keys first, and deletes each with its context, so that a value that is put meanwhile

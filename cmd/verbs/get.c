@@ -59,8 +59,8 @@ static bool are_equal(const struct json_values *values)
     return values->count > 0;
 }
 
-static enum exit_code show(const struct command_line *line, const char *key, struct text *answer,
-                           const struct json_values *values)
+static enum exit_code show(const struct command_line *line, const char *key, const char *backup,
+                           struct text *answer, const struct json_values *values)
 {
     bool is_one = line->json ? values->count == 1 : are_equal(values);
     enum exit_code code;
@@ -73,6 +73,11 @@ static enum exit_code show(const struct command_line *line, const char *key, str
         code = print_all(values);
     if (code != EXIT_OK || is_one)
         return code;
+    if (backup) {
+        complain("the key has %s in this backup",
+                 values->count == 0 ? "no value" : "several values");
+        return values->count == 0 ? EXIT_NO : EXIT_CONFLICT;
+    }
     return values->count == 0 ? keyed_complain_of_none(key)
                               : complain_of_conflict(line, key, values);
 }
@@ -80,7 +85,41 @@ static enum exit_code show(const struct command_line *line, const char *key, str
 struct get_options {
     struct ask question;
     bool newest;
+    bool history;
 };
+
+struct printing {
+    struct output output;
+    enum exit_code code;
+    bool has_printed;
+};
+
+static bool print_block(void *taker, const char *data, size_t size)
+{
+    struct printing *printing = taker;
+
+    printing->has_printed = printing->has_printed || size > 0;
+    printing->code = output_write(&printing->output, data, size);
+    return printing->code == EXIT_OK && !printing->output.closed;
+}
+
+static enum exit_code show_history(const struct command_line *line, struct ask question)
+{
+    struct printing printing = {0};
+    enum exit_code code;
+
+    question.method = "GET";
+    question.path = "/v1/history";
+    question.plain = !line->json;
+    question.take = print_block;
+    question.taker = &printing;
+    ask_add(&question, "key", line->arguments[0]);
+    code = ask(&question, line->directory);
+    if (code != EXIT_OK || printing.has_printed)
+        return code != EXIT_OK ? code : printing.code;
+    complain("no write of this key is stored here; `gossip keys` lists the keys that have a value");
+    return EXIT_NO;
+}
 
 static enum exit_code run_get(struct command_line *line)
 {
@@ -89,13 +128,18 @@ static enum exit_code run_get(struct command_line *line)
     struct text answer = {0};
     enum exit_code code;
 
-    if (!command_line_read(line, &options) || !command_line_check(line, 1, 1) ||
+    if (command_line_read(line, &options) && options.history && options.newest)
+        command_line_refuse(line, "give either --history or --newest");
+    if (!command_line_check_arguments(line, 1, 1) ||
+        (!options.question.backup && !command_line_check_directory(line)) ||
         !keyed_check(line, line->arguments[0]))
         return line->code;
+    if (options.history)
+        return show_history(line, options.question);
     ask_add_number(&options.question, "newest", options.newest);
     code = keyed_get(options.question, line->directory, line->arguments[0], &answer, &values);
     if (code == EXIT_OK)
-        code = show(line, line->arguments[0], &answer, &values);
+        code = show(line, line->arguments[0], options.question.backup, &answer, &values);
     json_values_clear(&values);
     text_clear(&answer);
     return code;
@@ -105,6 +149,12 @@ static const struct command_option get_options[] = {
     {.name = "newest",
      OPTION_FLAG(struct get_options, newest),
      .text = "of several values take the newest, which is the same at every node that has them"},
+    {.name = "history",
+     OPTION_FLAG(struct get_options, history),
+     .since = 5,
+     .text = "list the key's stored puts and deletes, the last first, with their names for `gossip "
+             "undo`"},
+    ASK_BACKUP_OPTION(struct get_options),
     ASK_COMPLETE_OPTION(struct get_options),
     KEYED_TIMEOUT_OPTION(struct get_options,
                          "the node indexes its keys, or lacks its values for --complete"),
@@ -117,7 +167,7 @@ const struct command command_get = {
     .offers = OFFER_KEY,
     .takes_text = true,
     .summary = "print the value of a key, or all if they conflict",
-    .usage = "[--dir D] [--newest] [--complete] [--timeout TIME] [--json] KEY",
+    .usage = "[--dir D] [--newest | --history] [--backup FILE] [OPTION]... KEY",
     .text =
         "Prints the value of KEY, byte for byte; on a terminal, control characters are escaped.\n"
         "Works on a running and on a stopped node.\n",
@@ -128,9 +178,11 @@ const struct command command_get = {
         "\n"
         "To change a value, take the context from --json and give it to `gossip put --if-match`.\n",
     .json = "one object: key, count, values (each with dot, time, hlc, perhaps ttl_ms, and data or "
-            "data_base64), perhaps concurrent_delete, and context; also if there is no value",
+            "data_base64), perhaps concurrent_delete, and context; also if there is no value. With "
+            "--history, one such value a line, with present and perhaps deleted",
     .options = get_options,
     .examples = "  gossip get --dir n1 cart/ann\n"
+                "  gossip get --dir n1 --history price/pen\n"
                 "  gossip get --dir n1 --newest photo > photo.jpg\n"
                 "  gossip get --dir n1 --json cart/ann | jq -r .context\n",
     .run = run_get,

@@ -12,6 +12,9 @@
 #include "cmd/verbs/batcher.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/load_file.h"
+#include "cmd/verbs/load_repeats.h"
+#include "cmd/verbs/preview.h"
+#include "cmd/verbs/undo_hint.h"
 
 enum { FAULT_SIZE = 1024 };
 
@@ -22,6 +25,7 @@ struct row {
 };
 
 struct loading {
+    struct load_source source;
     struct load_file file;
     bool skips;
     bool only_checks;
@@ -30,7 +34,12 @@ struct loading {
     uint64_t total; /* Keys in the file; 0 for a pipe. */
     uint64_t written;
     uint64_t skipped;
+    uint64_t repeated; /* Rows that are left out, since their key comes again. */
+    struct load_repeats repeats;
+    struct preview preview;
+    struct undo_hint hint;
     struct batcher batcher;
+    enum exit_code in_pause; /* Of the writes during the last pause of a pipe. */
 
     struct row rows[BATCHER_ROWS_MAX]; /* Those that wait. */
     size_t count;
@@ -50,9 +59,9 @@ static enum exit_code complain_of_line(const struct loading *loading, uint64_t n
 
 static enum exit_code complain_of_file(const struct loading *loading)
 {
-    int error = loading->file.error;
+    int error = loading->file.input.error;
 
-    return complain_of_line(loading, loading->file.number, loading->file.fault,
+    return complain_of_line(loading, loading->file.input.number, loading->file.input.fault,
                             error == ENOMEM ? EXIT_MEMORY
                             : error         ? EXIT_INPUT_OUTPUT
                                             : EXIT_NO);
@@ -71,15 +80,6 @@ static enum exit_code complain_of_request(const struct loading *loading, uint64_
     return code;
 }
 
-static bool are_same(const struct json_values *a, const struct json_values *b)
-{
-    for (size_t i = 0; i < a->count && i < b->count; i++)
-        if (a->items[i].size != b->items[i].size || a->items[i].ttl_ms != b->items[i].ttl_ms ||
-            memcmp(a->items[i].data, b->items[i].data, a->items[i].size) != 0)
-            return false;
-    return a->count == b->count;
-}
-
 /* Compares the node's values with the next row. */
 static bool take_held(void *taker, const char *line, size_t size)
 {
@@ -88,9 +88,11 @@ static bool take_held(void *taker, const char *line, size_t size)
     struct json_values held = {0};
     bool is_read = loading->compared < loading->count && json_read_values(line, size, &held);
 
-    if (is_read) {
-        loading->compared++;
-        row->is_skipped = are_same(&held, &row->values);
+    loading->compared += is_read;
+    if (is_read && loading->only_checks) {
+        preview_note(&loading->preview, row->values.key, &held, &row->values);
+    } else if (is_read) {
+        row->is_skipped = preview_is_equal(&held, &row->values);
         /* An earlier row may be about to replace this value. */
         for (const struct row *other = loading->rows; other < row && row->is_skipped; other++)
             row->is_skipped = other->is_skipped || strcmp(other->values.key, row->values.key) != 0;
@@ -130,15 +132,11 @@ static enum exit_code compare_rows(struct loading *loading)
                      loading->rows[0].number);
 }
 
-/* The put of one of the values; or, if there is none, the delete. */
-static struct batch_row write_of(const struct json_values *values, size_t index)
+static enum exit_code take_result(void *hint, const struct batcher_result *result)
 {
-    if (values->count == 0)
-        return (struct batch_row){.key = values->key, .deletes = true};
-    return (struct batch_row){.key = values->key,
-                              .data = (const char *)values->items[index].data,
-                              .size = values->items[index].size,
-                              .ttl_ms = values->items[index].ttl_ms};
+    if (result->dot)
+        undo_hint_note(hint, result->key, result->dot);
+    return EXIT_OK;
 }
 
 /* Values that are put with one context stay side by side. */
@@ -154,7 +152,7 @@ static enum exit_code write_conflict(struct loading *loading, const struct row *
     code = keyed_get((struct ask){.retry_ms = ASK_RETRY_MS}, loading->directory, row->values.key,
                      &answer, &held);
     for (size_t i = row->values.count; code == EXIT_OK && i-- > 0;) {
-        struct batch_row put = write_of(&row->values, i);
+        struct batch_row put = batcher_row_of(&row->values, i);
 
         put.context = held.context;
         code = batcher_send(&loading->batcher, &put, row->number, 0);
@@ -173,7 +171,7 @@ static enum exit_code write_rows(struct loading *loading)
     complain_into(fault, sizeof(fault));
     for (size_t i = 0; i < loading->count && code == EXIT_OK; i++) {
         const struct row *row = &loading->rows[i];
-        const struct batch_row first = write_of(&row->values, 0);
+        const struct batch_row first = batcher_row_of(&row->values, 0);
 
         loading->skipped += row->is_skipped;
         loading->written += !row->is_skipped;
@@ -204,12 +202,29 @@ static enum exit_code finish_rows(struct loading *loading)
 {
     enum exit_code code = EXIT_OK;
 
-    if (loading->count > 0 && loading->skips)
+    if (loading->count > 0 && (loading->skips || loading->only_checks))
         code = compare_rows(loading);
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && !loading->only_checks)
         code = write_rows(loading);
     drop_rows(loading);
     return code;
+}
+
+/* The rows of a slow pipe do not wait for a full batch. */
+static bool use_pause(void *context)
+{
+    struct loading *loading = context;
+
+    loading->in_pause = finish_rows(loading);
+    return loading->in_pause == EXIT_OK;
+}
+
+/* Call this when the file gives no further row. */
+static enum exit_code finish_file(struct loading *loading)
+{
+    enum exit_code code = loading->in_pause == EXIT_OK ? finish_rows(loading) : loading->in_pause;
+
+    return code == EXIT_OK && loading->file.input.fault[0] ? complain_of_file(loading) : code;
 }
 
 /* Takes over the row that was read last, and empties values. */
@@ -217,7 +232,7 @@ static enum exit_code add_row(struct loading *loading, struct json_values *value
 {
     for (size_t i = 0; i < values->count; i++)
         loading->bytes += values->items[i].size;
-    loading->rows[loading->count++] = (struct row){*values, loading->file.number, false};
+    loading->rows[loading->count++] = (struct row){*values, loading->file.input.number, false};
     *values = (struct json_values){0};
     return loading->count == BATCHER_ROWS_MAX || loading->bytes >= API_BODY_MAX
                ? finish_rows(loading)
@@ -257,49 +272,68 @@ static void note_largest(struct largest *largest, const struct json_values *row,
     }
 }
 
-static enum exit_code check_all(struct loading *loading)
+/* A file is read a second time. A pipe is not, so its preview is made here. */
+static enum exit_code check_all(struct loading *loading, bool is_pipe)
 {
+    struct load_file *file = &loading->file;
     struct shared_prefix prefix = {0};
     struct largest largest = {.number = 1};
     enum exit_code code = EXIT_OK;
 
-    for (struct json_values row; code == EXIT_OK && load_file_next(&loading->file, &row);
+    for (struct json_values row; code == EXIT_OK && load_file_next(file, &row);
          json_values_clear(&row)) {
         if (shared_prefix_note(&prefix, row.key))
-            code = check_row(loading, row.key, 0, loading->file.number);
-        note_largest(&largest, &row, loading->file.number);
+            code = check_row(loading, row.key, 0, file->input.number);
+        note_largest(&largest, &row, file->input.number);
+        /* A view is replayed line by line, but its preview is of the end. */
+        if (!is_pipe && (!file->json.is_of_view || loading->only_checks))
+            load_repeats_note(&loading->repeats, row.key, loading->total, file->input.number,
+                              file->json.is_of_view);
+        if (is_pipe && code == EXIT_OK)
+            code = add_row(loading, &row);
         ticker_count("keys checked", ++loading->total, 0);
     }
-    if (code != EXIT_OK || loading->file.fault)
-        return code != EXIT_OK ? code : complain_of_file(loading);
+    if (code == EXIT_OK)
+        code = finish_file(loading);
+    if (code != EXIT_OK)
+        return code;
+    if (load_json_doubt(&file->json))
+        return complain_of_line(loading, 1, load_json_doubt(&file->json), EXIT_NO);
     return check_row(loading, largest.size > 0 ? largest.key : NULL, largest.size, largest.number);
 }
 
 static enum exit_code add_all(struct loading *loading)
 {
     enum exit_code code = EXIT_OK;
+    uint64_t place = 0;
 
     for (struct json_values row; code == EXIT_OK && load_file_next(&loading->file, &row);
          json_values_clear(&row)) {
-        code = add_row(loading, &row);
-        ticker_count("keys", loading->written + loading->skipped, loading->total);
+        if (!load_repeats_has(&loading->repeats, row.key, place++))
+            code = add_row(loading, &row);
+        else if (!loading->file.json.is_of_view)
+            loading->repeated++;
+        ticker_count("keys", place, loading->total);
     }
-    if (code == EXIT_OK)
-        code = finish_rows(loading);
-    return code == EXIT_OK && loading->file.fault ? complain_of_file(loading) : code;
+    return code == EXIT_OK ? finish_file(loading) : code;
 }
 
 static enum exit_code load(struct loading *loading)
 {
-    off_t start = ftello(loading->file.stream);
-    enum exit_code code =
-        start >= 0 || loading->only_checks ? check_all(loading) : check_row(loading, NULL, 0, 1);
+    off_t start = lseek(loading->source.descriptor, 0, SEEK_CUR);
+    bool is_pipe = start < 0;
+    enum exit_code code;
 
-    if (code != EXIT_OK || loading->only_checks)
+    if (is_pipe && loading->only_checks)
+        return check_all(loading, true);
+    code = is_pipe ? check_row(loading, NULL, 0, 1) : check_all(loading, false);
+    if (code != EXIT_OK)
         return code;
-    load_file_clear(&loading->file);
-    if (start >= 0 && fseeko(loading->file.stream, start, SEEK_SET) < 0)
+    if (!is_pipe && lseek(loading->source.descriptor, start, SEEK_SET) < 0)
         return complain_of_system("cannot read again", loading->name, "give it through a pipe");
+    load_repeats_find(&loading->repeats, loading->name);
+    load_file_close(&loading->file);
+    load_file_open(&loading->source, &loading->file);
     return add_all(loading);
 }
 
@@ -319,24 +353,23 @@ static void warn_of_budget(const char *directory)
 
 static enum exit_code report(const struct loading *loading, bool json)
 {
-    uint64_t keys = loading->only_checks ? loading->total : loading->written + loading->skipped;
+    uint64_t keys = loading->only_checks ? loading->total - loading->repeated
+                                         : loading->written + loading->skipped;
     struct text text = {0};
 
-    if (loading->file.titles > 0)
-        complain("load: left out %" PRIu64 " line%s above the header", loading->file.titles,
-                 loading->file.titles == 1 ? "" : "s");
-    if (loading->file.is_cut)
-        complain("load: the view in %s is cut short or incomplete, so keys may be missing",
-                 loading->name);
-    if (loading->file.restart > 0)
-        complain("load: the view in %s begins anew at line %" PRIu64 "; the keys above it count "
-                 "too, though they may have been deleted since",
-                 loading->name, loading->file.restart);
+    load_file_warn(&loading->file, loading->name);
+    if (loading->only_checks)
+        preview_tell(&loading->preview, "load");
     if (json) {
         json_open(&text, NULL);
         json_put_number(&text, "keys", keys);
         json_put_number(&text, "written", loading->written);
         json_put_number(&text, "skipped", loading->skipped);
+        if (loading->repeated > 0)
+            json_put_number(&text, "repeated", loading->repeated);
+        if (loading->only_checks)
+            preview_put_counts(&loading->preview, &text);
+        undo_hint_put(&loading->hint, &text);
         json_close_line(&text);
     } else {
         text_print(&text, "%" PRIu64 " key%s: %" PRIu64 " written, %" PRIu64 " skipped\n", keys,
@@ -348,10 +381,10 @@ static enum exit_code report(const struct loading *loading, bool json)
 static enum exit_code run(struct command_line *line)
 {
     static struct loading loading; /* It is too large for the stack. */
-    const char **names = loading.file.names;
+    const char **names = loading.source.names;
     enum exit_code code;
 
-    if (command_line_read(line, &loading) && loading.file.has_no_header &&
+    if (command_line_read(line, &loading) && loading.source.has_no_header &&
         (names[LOAD_KEY] || names[LOAD_VALUE]))
         command_line_refuse(line, "with --no-header, columns have no names");
     if (!command_line_check(line, 1, 1))
@@ -360,40 +393,65 @@ static enum exit_code run(struct command_line *line)
     names[LOAD_VALUE] = names[LOAD_VALUE] ? names[LOAD_VALUE] : "value";
     loading.directory = line->directory;
     loading.name = input_name(line->arguments[0]);
-    loading.file.stream =
-        strcmp(line->arguments[0], "-") == 0 ? stdin : fopen(line->arguments[0], "re");
-    if (!loading.file.stream)
+    loading.source.pause = use_pause;
+    loading.source.context = &loading;
+    loading.source.descriptor = input_open(line->arguments[0]);
+    if (loading.source.descriptor < 0)
         return complain_of_system("cannot open", loading.name, "name a file, or - for a pipe");
     loading.batcher = (struct batcher){
         .directory = line->directory,
-        .question = {.retry_ms = ASK_RETRY_MS, .unsure = "some of the next lines may be written"}};
+        .question = {.retry_ms = ASK_RETRY_MS, .unsure = "some of the next lines may be written"},
+        .take = take_result,
+        .taker = &loading.hint};
+    load_file_open(&loading.source, &loading.file);
     code = load(&loading);
     if (code == EXIT_OK && loading.written > 0)
         warn_of_budget(line->directory);
     if (code == EXIT_OK)
         code = report(&loading, line->json);
-    load_file_clear(&loading.file);
+    undo_hint_finish(&loading.hint, line->directory);
+    drop_rows(&loading);
+    preview_clear(&loading.preview);
+    load_repeats_clear(&loading.repeats);
+    load_file_close(&loading.file);
     batcher_clear(&loading.batcher);
-    fclose(loading.file.stream);
+    close(loading.source.descriptor);
     return code;
+}
+
+static void read_encoding(struct command_line *line, void *field)
+{
+    struct load_source *source = field;
+
+    source->encoding = strcmp(line->value, "text") == 0 ? ENCODING_TEXT : ENCODING_BASE64;
+    if (source->encoding == ENCODING_BASE64 && strcmp(line->value, "base64") != 0)
+        command_line_refuse(line, "--encoding is text or base64");
 }
 
 static const struct command_option options[] = {
     {.name = "skip-same",
      OPTION_FLAG(struct loading, skips),
      .text = "leave out keys that have this value already, as after a failure"},
-    {.name = "check", OPTION_FLAG(struct loading, only_checks), .text = "write nothing"},
+    {.name = "check",
+     OPTION_FLAG(struct loading, only_checks),
+     .text =
+         "write nothing; count new, changed, deleted and equal keys, and show the first changes"},
     {.name = "key-column",
-     OPTION_TEXT(struct loading, file.names[LOAD_KEY]),
+     OPTION_TEXT(struct loading, source.names[LOAD_KEY]),
      .value = "NAME",
-     .text = "the column of the keys (default key)"},
+     .text = "the column or field of the keys (default key)"},
     {.name = "value-column",
-     OPTION_TEXT(struct loading, file.names[LOAD_VALUE]),
+     OPTION_TEXT(struct loading, source.names[LOAD_VALUE]),
      .value = "NAME",
-     .text = "the column of the values (default value)"},
+     .text = "the column or field of the values (default value)"},
     {.name = "no-header",
-     OPTION_FLAG(struct loading, file.has_no_header),
+     OPTION_FLAG(struct loading, source.has_no_header),
      .text = "each row of the CSV is a key and a value"},
+    {.name = "encoding",
+     OPTION_BY(read_encoding, struct loading, source),
+     .since = 5,
+     .value = "E",
+     .text = "for JSON that leaves a doubt: text, or base64 as etcd and Consul write it"},
     {.name = NULL},
 };
 
@@ -406,13 +464,20 @@ const struct command command_load = {
     .usage = "[--dir D] [--skip-same] [OPTION]... FILE",
     .text =
         "Puts the values of FILE, in order and with shared commits; - is standard input. FILE\n"
-        "is what `gossip view --json` prints, or CSV in UTF-8 with commas, semicolons or tabs.\n"
-        "Needs a running node.\n",
+        "is CSV in UTF-8 with commas, semicolons or tabs; JSON Lines or an array of objects with\n"
+        "key and value; or the output of `gossip view --json`, `etcdctl get -w json` or\n"
+        "`consul kv export`. Needs a running node.\n",
     .notes =
         "A file is checked before anything is written; a pipe is loaded up to its first bad\n"
-        "line. A line has at most 16 MiB. Loading is not atomic, and leaves other keys alone.\n"
-        "A view's conflicts and deletes are repeated, and each ttl begins anew.\n",
-    .json = "{\"keys\":3,\"written\":2,\"skipped\":1}",
+        "line. Each row of CSV must fit the header, and a row has at most 16 MiB. If a file\n"
+        "repeats a key, load warns, and writes only the last value. A value of JSON that is no\n"
+        "string is stored as it is written. A view's conflicts and deletes are repeated, and\n"
+        "each ttl begins anew.\n"
+        "\n"
+        "Loading is not atomic, and leaves other keys alone. `gossip undo` takes it back.\n",
+    .json = "{\"keys\":3,\"written\":2,\"skipped\":1}, with the range for undo if anything was "
+            "written, and the number of repeated rows if there are any; --check adds new, changed, "
+            "deleted and equal",
     .options = options,
     .examples = "  gossip load --dir n1 --key-column article --value-column price prices.csv\n"
                 "  gossip view --dir old --json | gossip load --dir n1 --skip-same -\n",

@@ -1,45 +1,30 @@
 /*
- * Reads keys and values from a file, one at a time: lines of `view --json`, or CSV.
+ * Reads keys and values from a file of CSV or JSON, one at a time.
  */
 #ifndef CMD_LOAD_FILE_H
 #define CMD_LOAD_FILE_H
 
-#include <stdio.h>
+#include "cmd/verbs/load_csv.h"
+#include "cmd/verbs/load_json.h"
 
-#include "cmd/answers/json.h"
-
-enum { LOAD_KEY, LOAD_VALUE, LOAD_COLUMNS };
-
-/* Set the first three fields, and leave the rest zero. */
 struct load_file {
-    FILE *stream;
-    const char *names[LOAD_COLUMNS]; /* In the header of CSV. */
-    bool has_no_header;
-
-    uint64_t number;   /* The line at which the last row began. */
-    const char *fault; /* What is wrong there, and what to do; or NULL. */
-    int error;         /* errno, if the fault is the system's. */
-    uint64_t titles;   /* Lines above the header that are not empty. */
-    bool is_cut;       /* A view has begun and not ended. */
-    uint64_t restart;  /* The last line `reset` that follows keys; or 0. */
-
-    /* The rest belongs to load_file.c. */
-    uint64_t lines;
-    struct text line;
-    bool is_json;
-    bool has_keys;
-    char separator; /* 0: not known yet. */
-    bool trims;     /* Blanks around a cell are layout. */
-    size_t columns[LOAD_COLUMNS];
-    size_t width;
-    struct text cells; /* Each ends with a zero byte. */
+    struct load_input input;
+    enum { FORMAT_UNKNOWN, FORMAT_CSV, FORMAT_JSON } format;
+    struct load_csv csv;
+    struct load_json json;
 };
+
+/* Begins where the descriptor of source stands. source is lent until load_file_close(). */
+void load_file_open(const struct load_source *source, struct load_file *ret_file);
 
 /* Reads the next key. Returns false at the end, or with a fault. Otherwise the caller clears
  * *ret_row, which has no values if the key is to be deleted. */
 bool load_file_next(struct load_file *file, struct json_values *ret_row);
 
-/* Frees its memory, and forgets all that it has read. The stream stays open. */
-void load_file_clear(struct load_file *file);
+/* After the last key: warns of all that the file may have meant otherwise. */
+void load_file_warn(const struct load_file *file, const char *name);
+
+/* Frees its memory. The descriptor stays open. */
+void load_file_close(struct load_file *file);
 
 #endif

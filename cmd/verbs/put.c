@@ -20,6 +20,7 @@ struct writing {
     const char *once;
     const char *prefix; /* Delete all keys that begin with it; or NULL. */
     bool is_all;
+    bool only_checks;
     bool fails_over;
     uint64_t ttl_ms; /* 0: none. */
 };
@@ -140,6 +141,8 @@ static enum exit_code run_delete(struct command_line *line)
 
     command_line_read(line, &writing);
     is_many = writing.prefix || writing.is_all;
+    if (!line->ended && writing.only_checks && !is_many)
+        command_line_refuse(line, "--check is for --prefix and --all; `gossip get` shows one key");
     if (is_many ? !check_prefix(&writing)
                 : !command_line_check(line, 1, 1) || !keyed_check(line, line->arguments[0]))
         return line->code;
@@ -152,7 +155,8 @@ static enum exit_code run_delete(struct command_line *line)
                          &(struct prefix_deletion){.prefix = writing.prefix,
                                                    .retry_ms = writing.question.retry_ms,
                                                    .received_by = writing.question.received_by,
-                                                   .fails_over = writing.fails_over});
+                                                   .fails_over = writing.fails_over,
+                                                   .only_checks = writing.only_checks});
 }
 
 /* clang-format off */
@@ -206,6 +210,10 @@ static const struct command_option delete_options[] = {
      OPTION_FLAG(struct writing, is_all),
      .since = 3,
      .text = "the same for all keys"},
+    {.name = "check",
+     OPTION_FLAG(struct writing, only_checks),
+     .since = 5,
+     .text = "with these two: write nothing, count the keys, and show the first ones"},
     WRITING_OPTIONS,
     {.name = NULL},
 };
@@ -250,10 +258,11 @@ const struct command command_delete = {
     .text =
         "Deletes the values of KEY, and prints the event's name once it is on disk. A key without\n"
         "a value is no error. Needs a running node.\n",
-    .notes =
-        "A value that the delete did not know of stays. Deleted values are still in the log.\n",
+    .notes = "A value that the delete did not know of stays. `gossip undo` brings deleted values "
+             "back.\n",
     .json = "{\"dot\":\"n1:3\"}; with --once, \"repeated\":true if it was there; with "
-            "--received-by, \"received_by\":2",
+            "--received-by, \"received_by\":2. With --prefix or --all, the last line also has the "
+            "range for undo; --check prints the counts new, changed, deleted and equal",
     .options = delete_options,
     .examples = "  gossip delete --dir n1 cart/ann\n"
                 "  gossip delete --dir n1 --prefix cart/\n"

@@ -13,7 +13,6 @@
 #include "cmd/answers/names.h"
 #include "cmd/answers/subject.h"
 #include "cmd/args/command.h"
-#include "cmd/base/child.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
@@ -362,31 +361,13 @@ enum exit_code verify_quietly(struct files *files, const char *backup, bool json
     return verify(&(struct report){.backup = backup, .is_quiet = true, .json = json}, files);
 }
 
-/* Checks a copy, since opening a store may change it. */
-static enum exit_code verify_backup(struct report *report, const char *backup)
+static enum exit_code verify_backup(void *report, struct files *files)
 {
-    struct directory directory;
-    struct files files;
     char note[GOSSIP_NAME_MAX + 32];
-    char *place = NULL;
-    enum exit_code code = child_make_place("verify", "gossip-verify", &place);
 
-    report->backup = input_name(backup);
-    if (code == EXIT_OK)
-        code = directory_open(place, EXIT_CONFIGURATION, &directory);
-    if (code == EXIT_OK) {
-        code = files_open_copy(&directory, DIRECTORY_STORE, backup, &files);
-        if (code == EXIT_OK) {
-            snprintf(note, sizeof(note), "it is a backup of %s",
-                     gossip_identity_name(files.identity));
-            report_note(report, note);
-            code = verify(report, &files);
-            files_close(&files);
-        }
-        directory_close(&directory);
-    }
-    child_remove_place(place);
-    return code;
+    snprintf(note, sizeof(note), "it is a backup of %s", gossip_identity_name(files->identity));
+    report_note(report, note);
+    return verify(report, files);
 }
 
 static enum exit_code run_verify(struct command_line *line)
@@ -401,8 +382,10 @@ static enum exit_code run_verify(struct command_line *line)
         return line->code;
     report.json = line->json;
     report.colour = !line->json && colour_is_wanted(STDOUT_FILENO);
-    if (line->count > 0)
-        return verify_backup(&report, line->arguments[0]);
+    if (line->count > 0) {
+        report.backup = input_name(line->arguments[0]);
+        return files_use_backup(line->arguments[0], verify_backup, &report);
+    }
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;

@@ -102,7 +102,10 @@ static enum exit_code run(struct command_line *line)
     if (command_line_read(line, &viewing) && viewing.file &&
         (!*viewing.file || strcmp(viewing.file, "-") == 0))
         command_line_refuse(line, "--cursor names no file");
-    if (!command_line_check(line, 0, 1) ||
+    if (!line->ended && question->backup && (viewing.follows || viewing.file))
+        command_line_refuse(line, "a backup does not change: leave out --follow and --cursor");
+    if (!command_line_check_arguments(line, 0, 1) ||
+        (!question->backup && !command_line_check_directory(line)) ||
         (line->count > 0 && !keyed_check_prefix(line, line->arguments[0])))
         return line->code;
     ask_add(question, "prefix", line->count > 0 ? line->arguments[0] : "");
@@ -137,6 +140,7 @@ static const struct command_option options[] = {
      OPTION_FLAG(struct viewing, skips_renewals),
      .since = 4,
      .text = "leave out a key that was written again with the same values and ttl"},
+    ASK_BACKUP_OPTION(struct viewing),
     KEYED_TIMEOUT_OPTION(struct viewing, "the node indexes its keys"),
     {.name = NULL},
 };
@@ -147,8 +151,9 @@ const struct command command_view = {
     .offers = OFFER_KEY,
     .takes_text = true,
     .summary = "print the values under a prefix, and follow their changes",
-    .usage = "[--dir D] [--follow] [--cursor FILE] [--timeout TIME] [--json]\n"
-             "                   [--complete] [--no-renewals] [--unsorted] [PREFIX]",
+    .usage =
+        "[--dir D] [--follow] [--cursor FILE] [--timeout TIME] [--json]\n"
+        "                   [--complete] [--no-renewals] [--unsorted] [--backup FILE] [PREFIX]",
     .text =
         "Prints the values under PREFIX. Apply the lines in order, and your copy is right.\n"
         "Works on a running and on a stopped node. The fields of a line have tabs between them:\n"
@@ -164,6 +169,7 @@ const struct command command_view = {
             "{\"current\":CURSOR}, with incomplete while the node lacks its values",
     .options = options,
     .examples = "  gossip view --dir n1 flag/\n"
-                "  gossip view --dir n1 --follow --complete --json flag/\n",
+                "  gossip view --dir n1 --follow --complete --json flag/\n"
+                "  gossip view --backup monday.db --json price/ | gossip load --dir n1 --check -\n",
     .run = run,
 };

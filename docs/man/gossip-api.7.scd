@@ -38,10 +38,16 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	Deletes the values of *key*. The arguments are those of PUT.
 
 *PUT /v1/values*
-	Writes many values: lines of a key, a tab and a value. Not atomic.
+	Writes many values: lines of a key, a tab and a value. With *deletes=1* it can delete too. Not atomic.
 
 *POST /v1/values/get*
 	The values of many keys, one a line.
+
+*GET /v1/history*
+	The stored puts and deletes of *key*, the last first.
+
+*GET /v1/undo*
+	The plan of *gossip undo* for *range*, and for the keys that begin with *key*. It changes nothing.
 
 *GET /v1/keys*
 	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.

@@ -77,6 +77,20 @@ class Event:
         return self.dot.rpartition(":")[0]
 
 
+@dataclass(frozen=True, slots=True)
+class Version:
+    """A put or delete in the history of a key."""
+
+    dot: str
+    """The name of its event, as `gossip undo` takes it."""
+    data: bytes | None
+    """None for a delete."""
+    is_present: bool
+    """Nothing has replaced it."""
+    time: datetime = field(default=EPOCH, compare=False, repr=False)
+    """When it was written, by its author's clock."""
+
+
 class Batch(list[Event]):
     """Some events, and the cursor after them. It is empty if only the cursor has moved."""
 

@@ -11,7 +11,7 @@ from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 from urllib.parse import quote
 
-from ._data import Batch, Value
+from ._data import Batch, Value, Version
 from ._errors import Invalid, Unconfirmed, of_answer
 from ._handover import Copy, Feed, Receiver, Reply
 
@@ -119,6 +119,10 @@ class Driver(ABC):
     @abstractmethod
     def get(self, reply: Reply[Reading], key: bytes, complete: bool) -> None:
         """With complete, it first waits until the node has its values."""
+
+    @abstractmethod
+    def history(self, reply: Reply[tuple[list[Version], bool]], key: bytes) -> None:
+        """The answer also says whether the node has its values."""
 
     @abstractmethod
     def token(self, reply: Reply[str]) -> None: ...

@@ -10,7 +10,7 @@ from typing import Any
 
 from . import _library as c
 from ._clock import Clock
-from ._data import Batch, Event, Value, time_of
+from ._data import Batch, Event, Value, Version, time_of
 from ._driver import Driver, Reading, Request, Write
 from ._errors import Error, Invalid, Limit, Pruned, Unconfirmed, check, of_code, unconfirmed
 from ._handover import Copy, Feed, Reply
@@ -190,6 +190,20 @@ class Engine(Driver):
             return Reading(None, [])
         context = self.library.values_context(values).decode()
         return Reading(Value(found, context, tuple(authors), tuple(times)), ttls_ms)
+
+    def history(self, reply: Reply[tuple[list[Version], bool]], key: bytes) -> None:
+        doing = f"read the history of {key.decode()!r:.80}"
+        handle, value, is_present = ctypes.c_void_p(), c.gossip_value(ctypes.sizeof(c.gossip_value)), ctypes.c_bool()
+        versions = []
+        check(self.library.history_open(self.node, key, handle), doing)
+        try:
+            while check(self.library.history_next(handle, value, is_present), doing):
+                data = None if value.data is None else ctypes.string_at(value.data, value.data_size)
+                versions.append(Version(f"{self._name(value.dot.author)}:{value.dot.seq}", data,
+                                        is_present.value, time_of(value.time_ms)))
+        finally:
+            self.library.history_close(handle)
+        reply.set((versions, not self._lacks_values()))
 
     def keep(self, copy: Copy) -> None:
         handle = ctypes.c_void_p()

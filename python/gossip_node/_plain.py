@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from . import _system
-from ._data import Batch, Value
+from ._data import Batch, Value, Version
 from ._driver import Port, Reading, Request, Write
 from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, deletes_of,
@@ -251,6 +251,12 @@ class Node(BaseNode):
         """The values of a key; None if it has none. A new or restarted node may lack values: then this
         logs a warning, or with complete=True waits for them."""
         return self._read(encode(key, "key"), self._limit(timeout), complete).value
+
+    def history(self, key: str, *, timeout: Seconds = None) -> list[Version]:
+        """The key's stored puts and deletes, the last first. Pruning removes older ones."""
+        versions, is_complete = self._call(self._limit(timeout), self._port.driver.history, encode(key, "key"))
+        self._note_read(is_complete)
+        return list(versions)
 
     def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
                  timeout: Seconds = None) -> list[str]:

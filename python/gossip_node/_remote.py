@@ -22,7 +22,7 @@ from urllib.parse import urlencode
 
 from . import _system
 from ._clock import Clock
-from ._data import Batch, Event, Value
+from ._data import Batch, Event, Value, Version
 from ._driver import DESCRIBE, Reading, Request, Write
 from ._errors import (Away, Error, Indexing, Io, NoMemory, Old, Permission, Temporary, TimedOut,
                       of_answer, unconfirmed)
@@ -451,6 +451,20 @@ class Remote(Threaded):
             return _reading_of(line, _is_complete(link)), _is_complete(link)
 
         self._read(reply, fetch, complete)
+
+    def history(self, reply: Reply[tuple[list[Version], bool]], key: bytes) -> None:
+        def steps() -> Steps[None]:
+            doing = f"read the history of {key.decode()!r:.80}"
+            link = yield from self._begin(doing, "GET", _target("/v1/history", key=key))
+            body = yield from self._finish(doing, link)
+            if link.status == 404:
+                raise Old(f"cannot {doing}: the node is too old for that; start it with this version")
+            if link.status >= 300:
+                raise of_answer(doing, link.status, body, 0, int(link.headers.get("gossip-exit", 0)))
+            reply.set(([Version(line["dot"], _data_of(line), line["present"], _time_of(line))
+                        for line in map(json.loads, body.splitlines())], _is_complete(link) is not False))
+
+        self._queue(reply, steps())
 
     def write_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
         def steps(first: Write) -> Steps[None]:

@@ -17,7 +17,7 @@ from collections import deque
 from collections.abc import AsyncIterator, Callable, Generator, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ._data import Batch, Value
+from ._data import Batch, Value, Version
 from ._driver import Port, Reading, Request, Write
 from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, deletes_of,
@@ -264,6 +264,12 @@ class Node(BaseNode):
         """The values of a key; None if it has none. A new or restarted node may lack values: then this
         logs a warning, or with complete=True waits for them."""
         return (await self._read(encode(key, "key"), self._limit(timeout), complete)).value
+
+    async def history(self, key: str, *, timeout: Seconds = None) -> list[Version]:
+        """The key's stored puts and deletes, the last first. Pruning removes older ones."""
+        versions, is_complete = await self._call(self._limit(timeout), self._port.driver.history, encode(key, "key"))
+        self._note_read(is_complete)
+        return list(versions)
 
     async def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
                        timeout: Seconds = None) -> list[str]:

@@ -81,7 +81,7 @@ ROWS = {
     "help":     (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
 }
-ROWS.update(dict.fromkeys(["put", "delete", "resolve", "load", "prune"], ROWS["publish"]))
+ROWS.update(dict.fromkeys(["put", "delete", "resolve", "load", "undo", "prune"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
 ROWS["restore"] = ROWS["compact"] = ROWS["verify"]
 ROWS.update(dict.fromkeys(["get", "keys", "view", "members"], ROWS["log"]))
@@ -100,6 +100,7 @@ ARGUMENTS = {
     "delete": ["other"],
     "resolve": ["k", "--with", "cat"],
     "load": ["/dev/null"],
+    "undo": ["n1:1"],
     "evict": ["nobody"],
     "remove": ["nobody"],
     "admit": ["ab" * 32],

@@ -34,6 +34,8 @@ RUNNING = [
     ("put", "--once id k v", ["dot"]),
     ("put", "--once id k v", ["dot repeated"]),
     ("get", "k", ["key count values context"]),
+    ("get", "--history k", ["dot time hlc data present"]),
+    ("undo", "n1:3", ["key action now old context", "keys planned written skipped refused"]),
     ("keys", "", ["key count"]),
     ("view", "none/", ["reset", "current"]),
     ("load", "-", ["keys written skipped"]),

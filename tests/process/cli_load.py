@@ -9,6 +9,7 @@ import contextlib
 import gzip
 import json
 import random
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -43,6 +44,84 @@ class LoadTest(CommandFixture):
         cap = "" if is_sanitized() else "ulimit -d 100000; "
         return gossip("-c", cap + 'exec "$@"', "sh", GOSSIP, "load", "--dir", self.directory, *options,
                       self.path("in"), command="sh")
+
+    def warned(self, result, *parts, out=None):
+        """The load has succeeded, and has said each of these once."""
+        self.assertEqual((result.code, result.out), (OK, out or result.out), result)
+        for part in parts:
+            self.assertEqual(result.err.count(part), 1, result)
+
+    def test_rows_must_fit_the_header(self):
+        self.begin()
+        for line, text in ((2, b"key,value,note\npen,2,50,\nink,3,sale\n"), (2, b"key,value,note\npen,2,50,\n"),
+                           (2, b"key,value,note\npen,red, large,\n"), (3, b"key,value,note\nink,3,\npen,a,b,\n"),
+                           (3, b"key,name,value,stock\nbolt,Bolt,1.20,40\nnut,0.30,700\n"),
+                           (3, b"key,name,value,stock,\nbolt,Bolt,1.20,40,\nnut,0.30,700,\n")):
+            self.check(self.load(text), NO, b"", [f"line {line}:", "cells", "nothing was written"])
+        self.check(self.load(line_of("k", *(b"%d" % i for i in range(66)))), NO, b"", "66 values")
+        self.assertEqual(self.held(), {})
+        for text in (b"key,value\na1,2.5,\nb,3\n", b"key,value,note\na1,2.5,40,\nb,3,sale,\n",
+                     b"key,value,note,\na1,2.5,,\nb,3,50,\n", b'key;value;"two\r\nlines"\r\na1;2.5;\r\nb;3;\r\n',
+                     b"[Prices]\nkey,value\na1,2.5\nb,3\n"):
+            self.warned(self.load(text), out=b"2 keys: 2 written, 0 skipped\n")
+            self.assertEqual(self.held(), {"a1": [b"2.5"], "b": [b"3"]})
+        self.check(self.load(line_of("k", *(b"%d" % i for i in range(65)))), OK)
+
+    def test_doubtful_rows_are_named(self):
+        self.begin()
+        self.warned(self.load(b"key,value,ttl\na,1,\n#tea,2,1h\na,2,\na,3,\n", "--json"), '"ttl"', "do not expire",
+                    "line 2: the key a comes again at line 4", "line 4: the key a comes again at line 5",
+                    "line 3: CSV has no comments",
+                    out=b'{"keys":2,"written":2,"skipped":0,"repeated":2,"range":"n1:1..n1:2"}\n')
+        self.warned(self.load(json.dumps([{"key": "b", "value": i} for i in range(30)]).encode()), "29 rows")
+        self.assertEqual(self.held(), {"#tea": [b"2"], "a": [b"3"], "b": [b"29"]})
+
+    def test_json_as_people_have_it(self):
+        self.begin()
+        plain = [{"key": "ä", "value": '}"\\'}, {"value": "", "key": "b"}]
+        consul = [{"key": "ä", "flags": 0, "value": "fSJc"}, {"key": "b", "flags": 0, "value": ""}]
+        kvs = [{"key": "w6Q=", "mod_revision": 2, "version": 1, "value": "fSJc"}, {"key": "Yg==", "mod_revision": 3}]
+        etcd = {"header": {"cluster_id": 2**64 - 1}, "kvs": kvs, "count": 2}
+        self.check(self.load("\n".join(map(json.dumps, plain)).encode()), OK)
+        self.assertEqual(self.held(), {"ä": [b'}"\\'], "b": [b""]})
+        for rows, *options in [plain], [consul], [etcd], [kvs, "--encoding", "base64"]:
+            for text in json.dumps(rows), "\ufeff" + json.dumps(rows, indent="\t").replace("\n", "\r\n"):
+                self.warned(self.load(text.encode(), "--skip-same", *options), out=b"2 keys: 0 written, 2 skipped\n")
+        self.warned(self.load(json.dumps({**etcd, "more": True}).encode()), "keys may be missing")
+        for empty in b"[]", b'{"header":{"revision":1}}':
+            self.check(self.load(empty), OK, b"0 keys: 0 written, 0 skipped\n")
+        either = [{"key": "c", "flags": 0, "value": "test"}]
+        for rows, words in ((either, "--encoding"), (kvs, "--encoding"), (consul + plain, "--encoding"),
+                            ([{"key": "c", "value": "Mi41MA=="}], "--encoding"), ({**etcd, "kvs": kvs[1:]}, "--keys-only"),
+                            ([{"key": "c", "value": None}], "null"), ([{"key": 1, "value": ""}], "no string"),
+                            ([{"key": "c"}], "--value-column"), ({**etcd, "kvs": [{"key": "YQBi"}]}, "zero byte")):
+            self.check(self.load(json.dumps(rows).encode()), NO, b"", [words, "nothing was written"])
+        self.check(self.load(json.dumps(plain, indent=1).encode()[:-1]), NO, b"", ["line 10:", "cut short"])
+        self.warned(self.load(json.dumps(either).encode(), "--encoding", "text"))
+        self.warned(self.load(b'{"key":"b","value": 2.50 ,"n":1}\n{"n":2,"key":"\\u00e4","value":{"value":[1, 2]}}'), '"n"')
+        self.assertEqual(self.held(), {"ä": [b'{"value":[1, 2]}'], "b": [b"2.50"], "c": [b"test"]})
+
+    def test_previews(self):
+        self.begin()
+        self.load(b"key,value\np/a,1\np/b,\x1b[2J\nq,3\n")
+        rows, before = b"key,value\np/a,1\np/b,2\nnew,\x07\n", self.held()
+        piped = gossip("load", "--dir", self.directory, "--check", "--json", "-", stdin=rows)
+        for result in self.load(rows, "--check", "--json"), piped:
+            self.warned(result, "\\x1b[2J -> 2\n", "\\x07\n", "1 new, 1 changed, 0 deleted, 1 equal",
+                        out=b'{"keys":3,"written":0,"skipped":0,"new":1,"changed":1,"deleted":0,"equal":1}\n')
+        self.warned(gossip("delete", "--dir", self.directory, "--prefix", "p/", "--check", "--json"), "\\x1b[2J\n",
+                    out=b'{"new":0,"changed":0,"deleted":2,"equal":0}\n')
+        self.assertNotEqual(gossip("delete", "--dir", self.directory, "--check", "q").code, OK)
+        self.assertEqual(self.held(), before)
+
+    def test_a_slow_pipe_does_not_wait_for_a_full_batch(self):
+        self.begin()
+        with subprocess.Popen([GOSSIP, "load", "--dir", self.directory, "-"], stdin=subprocess.PIPE, bufsize=0) as load:
+            load.stdin.write(line_of("k", b"v"))
+            wait_until(self.held, "the put is written")
+            load.stdin.write(line_of("k"))
+            wait_until(lambda: not self.held(), "the delete is written")
+        self.assertEqual(load.returncode, OK)
 
     def test_a_batch_is_written_and_read_in_order(self):
         self.begin()
@@ -116,7 +195,7 @@ class LoadTest(CommandFixture):
         self.check(self.load(data + line_of("gone", b"") + line_of("gone")), OK)
         view = gossip("view", "--dir", self.directory, "--json", "--complete").out
         self.begin("--payload-max", "1000000", name="n2")
-        self.check(self.load(view, "--check"), OK, b"1104 keys: 0 written, 0 skipped\n")
+        self.warned(self.load(view, "--check"), "1104 new", "and 1094 more", out=b"1104 keys: 0 written, 0 skipped\n")
         self.check(self.load(view, "--skip-same"), OK, b"1104 keys: 1104 written, 0 skipped\n")
         self.assertEqual(self.held(), values)
         self.check(self.load(data, "--skip-same", "--json"), OK, b'{"keys":1104,"written":0,"skipped":1104}\n')
@@ -163,7 +242,8 @@ class LoadTest(CommandFixture):
             result = gossip("load", "--dir", self.directory, "-", stdin=b"key,value\na,1\nb,2\n" + bad + b"\ne,5\n")
             self.check(result, NO, b"", ["line 4:", "--skip-same"])
             self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"]})
-        self.check(self.load(b"key,value\na,1\nb,0\nb,2\nc,3\n", "--skip-same"), OK, b"4 keys: 3 written, 1 skipped\n")
+        result = gossip("load", "--dir", self.directory, "--skip-same", "-", stdin=b"key,value\na,1\nb,0\nb,2\nc,3\n")
+        self.check(result, OK, b"4 keys: 3 written, 1 skipped\n")
         self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"], "c": [b"3"]})
 
     def verb(self, *words):
@@ -218,7 +298,7 @@ class LoadTest(CommandFixture):
 
     def test_only_layout_is_taken_for_layout(self):
         self.begin()
-        self.check(self.load(b'key,value,"size, in cm"\na, 1 ,5\n'), OK)
+        self.warned(self.load(b'key,value,"size, in cm"\na, 1 ,5\n'), 'ignored columns: "size, in cm"')
         self.check(self.load(b"sep=;\nb;2\n", "--no-header"), OK)
         self.assertEqual(self.held(), {"a": [b" 1 "], "b": [b"2"]})
 

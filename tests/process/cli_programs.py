@@ -183,7 +183,7 @@ class UsersTest(Fixture):
 
     def test_every_route(self):
         self.share()
-        reading = {"value", "keys", "view", "log", "watch", "wait", "clock", "relation", "peers", "members",
+        reading = {"value", "keys", "view", "log", "watch", "wait", "clock", "relation", "peers", "members", "history", "undo",
                    "status", "live", "start", "problems", "openapi.json", "/healthz", "/readyz", "/metrics"}
         writing = {("post", "/v1/events"), ("put", "/v1/value"), ("put", "/v1/values"), ("put", "/v1/values.json"),
                    ("delete", "/v1/value")}

@@ -135,6 +135,17 @@ class SetAnswersTest(CommandFixture):
         self.assertNotEqual(gossip(*self.command("delete --all", answer(listed + "nonsense\n"))).code, OK)
         self.assertEqual(len(self.server.asked), 1)
 
+    def test_undo_writes_only_a_whole_plan_and_with_conditions(self):
+        plan = "".join('{"key":"%s","action":"delete","old":[],"context":"c%s"}\n' % (key, key) for key in "ab")
+        for broken in answer(plan, missing=1), answer(plan + "nonsense\n"):
+            self.assertEqual(len(self.asked("undo n1:1 --yes", INPUT_OUTPUT, broken)), 1)
+        stale = answer('{"error":"the condition does not hold"}\n', 412, 5)
+        result = gossip(*self.command("undo n1:1 --yes", answer(plan), stale, answer('{"dot":"n1:9"}\n')))
+        self.check(result, 5)
+        self.assertRegex(result.out, rb"^stale +a .*\n2 keys: 1 written, 0 skipped, 1 refused\n$")
+        self.assertEqual([each["body"] for each in self.server.asked[1:]],
+                         [b"a\t\\N\t\tif-match=ca\n", b"b\t\\N\t\tif-match=cb\n"])
+
     def test_eviction_fetches_first(self):
         asked = self.asked("evict n2", OK, answer("1\n"), answer(), answer("1\n"))
         self.assertEqual([each.get("check", each["line"]) for each in asked], ["1", "GET /v1/wait", "1", "0"])

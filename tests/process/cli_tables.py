@@ -25,7 +25,9 @@ except ImportError as missing:
 ON, OFF = ("1", "true", "True", "yes", "ON"), ("0", "false", "FALSE", "no", "off")
 ODD = 'q"b\\n\nü€'
 # Arguments with which a request has an answer, where it needs some.
-NEEDED = {"/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1", "/v1/view": "dump=1",
+NEEDED = {**dict.fromkeys(["/v1/history", "/v1/history.json"], "key=gone"),
+          **dict.fromkeys(["/v1/undo", "/v1/undo.json"], "range=n1:1..n1:2"),
+          "/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1", "/v1/view": "dump=1",
           "/v1/wait": "for=in-step", "/v1/proof": "id=ab", "/v1/proof/record": "id=ab"}
 
 # The route of each verb whose help lists the fields of --json, and the fields that only the route has.
@@ -238,7 +240,7 @@ class TablesTest(CommandFixture):
         hold("POST", "/v1/events?lines=1", b"a\nb")
         hold("PUT", "/v1/value?key=gone", b"v")
         hold("DELETE", "/v1/value?key=gone")
-        hold("PUT", "/v1/values", b"many\tv")
+        hold("GET", "/v1/undo?range=n1:1.." + hold("PUT", "/v1/values", b"many\tv")[0]["dot"])
         hold("PUT", "/v1/values.json", b"many\tv\nmore\tv")
         hold("PUT", "/v1/values.json?check=1", b"many\tv")
         hold("PUT", "/v1/values.json?received_by=99&timeout_ms=1", b"many\tv\nmore\tv", 504)
@@ -338,7 +340,7 @@ class TablesTest(CommandFixture):
         lines("publish", ODD, has=None)
         lines("put", ODD, ODD, has=None)
         for verb, *words in (["get", ODD], ["keys"], ["view"], ["log"], ["watch", "--count", "2"],
-                             ["backup", copy]):
+                             ["undo", "odd:2"], ["get", "--history", ODD], ["backup", copy]):
             lines(verb, *words)
         lines("join", lines("invite", has=None)[0]["invitation"], "--name", "guest", directory=odd + "2")
         for verb, *words in (["resolve", ODD, "--with", "cat"], ["delete", ODD], ["clock"], ["peers"],

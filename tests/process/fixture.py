@@ -30,7 +30,7 @@ DAMAGED, INPUT_OUTPUT, LOCKED, PERMISSION, CONFIGURATION = 65, 74, 75, 77, 78
 
 VERBS = ("init node dev publish log watch wait clock relation peers status evict key stop verify backup restore recover "
          "export import proof put get delete keys resolve members leave prune top invite join renew "
-         "remove admit take-floor compact view").split()
+         "remove admit take-floor compact view undo").split()
 
 
 VECTORS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../vectors")

@@ -32,6 +32,7 @@ scripts = {
   'cli_programs': {'depends': service_programs, 'timeout': 600},
   'cli_tables': {},
   'cli_typed': {},
+  'cli_undo': {'timeout': 600},
   'cli_updates': {},
   'cli_values': {'quick': true},
   'cli_watch': {'timeout': 600},

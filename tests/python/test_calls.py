@@ -64,6 +64,15 @@ def test_many_at_once(node):
     assert (node.put_many({}), node.get_many([]), len(node.put_many({"one": b""}))) == ([], {}, 1)
 
 
+def test_history(node):
+    first, _, gone, last = node.put(ODD_KEY, b"\xff"), node.put("k", b""), node.delete(ODD_KEY), node.put(ODD_KEY, b"")
+    version = gossip_node.Version
+    assert node.history(ODD_KEY) == [version(last, b"", True), version(gone, None, False), version(first, b"\xff", False)]
+    assert (node.history(ODD_KEY)[0].time, node.history("none")) == (node.get(ODD_KEY).time, [])
+    with pytest.raises(gossip_node.Invalid):
+        node.history("")
+
+
 def test_delete_many(node):
     keys = [ODD_KEY, *(f"k/{i}" for i in range(1030))]
     node.put_many(dict.fromkeys([*keys, "stays"], b"\\N"))

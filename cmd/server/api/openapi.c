@@ -29,6 +29,8 @@ static const struct {
               "deleted?:boolean,ttl_ms?:integer,expired?:boolean,id:string," DATA
               ",delivery?:integer,cursor?:string,from?:string|null,via?:string}"},
     {"Value", "{dot:string,time:string,hlc:string,ttl_ms?:integer," DATA "}"},
+    {"Version", "{dot:string,time:string,hlc:string,ttl_ms?:integer," DATA
+                ",deleted?:boolean,present:boolean}"},
     {"Peer", "{@peer}"},
     {"Start", "{state:string,evidence:[string],asked:integer,answered:integer,left_ms:integer}"},
     {"Holder", "{@holder}"},

@@ -161,6 +161,9 @@ bool api_read_prefix(const struct api_request *request, const char *name, const 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
                                       struct api_response *response);
 
+/* Whether values can be read now. Returns false if it has answered with an error. */
+bool api_has_index(struct api *api, struct api_response *response);
+
 /* Answers that this node does not have the event. */
 void api_answer_absent(const struct subject *subject, struct gossip_dot dot,
                        struct api_response *response);
@@ -208,6 +211,8 @@ api_handler api_handle_view;
 api_handler api_handle_wait;
 api_handler api_handle_value;
 api_handler api_handle_values;
+api_handler api_handle_history;
+api_handler api_handle_undo;
 api_handler api_handle_keys;
 api_handler api_handle_openapi;
 

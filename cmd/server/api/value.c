@@ -25,6 +25,16 @@ struct gossip_values *api_open_values(struct api *api, const struct gossip_query
     return values;
 }
 
+bool api_has_index(struct api *api, struct api_response *response)
+{
+    const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_values *values = api_open_values(api, &all, response);
+    bool is_open = values != NULL;
+
+    gossip_values_close(values);
+    return is_open;
+}
+
 /* Answers with the bytes of one value. None and several are errors, so that no client takes
  * something else for the value. */
 static void answer_bytes(struct gossip_values *values, bool only_newest,
@@ -139,7 +149,6 @@ void api_handle_values(struct api *api, const struct subject *subject,
 {
     static const struct api_stream_kind kind = {sizeof(struct gets), .next = next_get,
                                                 .clear = clear_gets};
-    const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
     struct gets *gets = api_stream_open(api, request, &kind, response);
     struct batch_row *rows;
     size_t count = 0;
@@ -152,7 +161,7 @@ void api_handle_values(struct api *api, const struct subject *subject,
     for (size_t i = 0; rows && i < count; i++)
         text_add_bytes(&gets->keys, rows[i].key, strlen(rows[i].key) + 1);
     if (rows) /* So that the answer says why, if there are no values to show yet. */
-        gossip_values_close(api_open_values(api, &all, response));
+        api_has_index(api, response);
     free(rows);
     api_answer_stream(&gets->stream, gets->keys.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK, API_LINES,
                       response);

@@ -1,0 +1,32 @@
+/*
+ * Reads keys and values from CSV, as spreadsheets save it and people type it.
+ */
+#ifndef CMD_LOAD_CSV_H
+#define CMD_LOAD_CSV_H
+
+#include "cmd/answers/json.h"
+#include "cmd/verbs/load_input.h"
+
+/* Set input, and leave the rest zero. */
+struct load_csv {
+    struct load_input *input;
+    uint64_t titles;  /* Lines above the header that are not empty. */
+    uint64_t comment; /* The first row that begins with #; or 0. */
+
+    /* The rest belongs to load_csv.c. */
+    struct text line;
+    char separator; /* 0: not known yet. */
+    bool trims;     /* Blanks around a cell are layout. */
+    size_t columns[LOAD_COLUMNS];
+    size_t width;        /* Of the header, up to its last name, */
+    size_t header_cells; /* and with the empty cells after that. */
+    uint64_t first_row;  /* The line of the first row, or 0, */
+    size_t row_cells;    /* and its cells. */
+    struct text cells;   /* Each ends with a zero byte. */
+};
+
+/* Reads the next row into an empty one. Returns false at the end, or with a fault. */
+bool load_csv_next(struct load_csv *csv, struct json_values *row);
+void load_csv_clear(struct load_csv *csv);
+
+#endif

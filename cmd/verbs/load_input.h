@@ -1,0 +1,64 @@
+/*
+ * The bytes that `gossip load` reads, and the first fault that is found in them.
+ */
+#ifndef CMD_LOAD_INPUT_H
+#define CMD_LOAD_INPUT_H
+
+#include <stdio.h>
+
+#include "cmd/base/text.h"
+
+enum { LOAD_ROW_MAX = 16 << 20, LOAD_AHEAD_MAX = 65536 };
+enum { LOAD_KEY, LOAD_VALUE, LOAD_COLUMNS };
+
+#define LOAD_TOO_LONG "the line is longer than 16 MiB; write one key a line"
+
+/* What to read, and what the user has said about it. */
+struct load_source {
+    int descriptor;
+    const char *names[LOAD_COLUMNS]; /* Of the columns of CSV, or the members of JSON. */
+    bool has_no_header;
+    enum { ENCODING_UNSAID, ENCODING_TEXT, ENCODING_BASE64 } encoding;
+    /* Called when a pipe has been silent for a moment. If it returns false, reading fails. */
+    bool (*pause)(void *context);
+    void *context;
+};
+
+/* Set source, and leave the rest zero. */
+struct load_input {
+    const struct load_source *source;
+    uint64_t lines;    /* The ends of lines so far: LF, CR LF or CR. */
+    uint64_t number;   /* The line at which the last row began. */
+    char fault[320];   /* What is wrong there, and what to do; or empty. */
+    int error;         /* errno, if the fault is the system's. */
+    char ignored[256]; /* The names of columns or members that are left out, in quotes. */
+
+    /* The rest belongs to load_input.c. */
+    unsigned char bytes[LOAD_AHEAD_MAX];
+    size_t at;
+    size_t size;
+    int last;
+    bool has_ended;
+};
+
+/* Look at a byte less than LOAD_AHEAD_MAX ahead, or take the next one. They return EOF at the end,
+ * and with a fault if reading fails. */
+int load_input_peek(struct load_input *input, size_t ahead);
+int load_input_take(struct load_input *input);
+
+/* Whether a byte order mark comes next. */
+enum { LOAD_MARK_SIZE = 3 };
+bool load_input_has_mark(struct load_input *input);
+
+/* Both keep the first fault, and return false. */
+bool load_input_refuse(struct load_input *input, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+bool load_input_fail(struct load_input *input, int error);
+
+/* Refuses text that is not UTF-8, or that has a zero byte. */
+bool load_input_check_text(struct load_input *input, const struct text *text);
+
+/* Adds a name to ignored, unless it is there. If they are too many, the list ends with dots. */
+void load_input_ignore(struct load_input *input, const char *name);
+
+#endif

@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""Taking mistakes back: `undo`, `get --history`, and reading a backup.
+
+usage: cli_undo.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import json
+import os
+import pty
+import shlex
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from fixture import DAMAGED, GOSSIP, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, gossip, is_sanitized, wait_until
+from members import MembersFixture
+
+CONFLICT = 5
+
+
+class UndoTest(MembersFixture):
+    def load(self, name, values):
+        """Returns the range."""
+        rows = "".join(json.dumps({"key": key, "value": value}) + "\n" for key, value in values.items())
+        return json.loads(self.do(name, "load", "--json", "-", stdin=rows.encode()))["range"]
+
+    def held(self, name):
+        rows = (line.split("\t") for line in self.do(name, "view").splitlines())
+        return {row[1]: " ".join(row[2:]) for row in rows if row[0] in ("put", "conflict")}
+
+    def follow(self, name, leader):
+        clock = self.lines(leader, "clock")[0]["clock"].items()
+        wait_until(lambda: self.lines(name, "clock")[0]["clock"].items() >= clock, name + " has all events")
+
+    def prune(self, name, keep):
+        wait_until(lambda: self.lines(name, "prune", "--keep", str(keep))[0]["kept"] <= keep, name + " has pruned")
+
+    def test_a_wrong_price_list_on_nodes_that_prune(self):
+        count = 2000 if is_sanitized() else 10000
+        prices = {f"price/{i}": f"{i}.50" for i in range(count)}
+        self.add("b")
+        self.add("c")
+        self.load("a", prices)
+        wrong = self.load("a", {f"price/{i}": f"{i}50" for i in range(count + 100)})
+        for name in "abc":
+            self.follow(name, "a")
+            self.prune(name, count + 100)
+        self.do("b", "put", "price/7", "corrected")
+        self.follow("c", "b")
+        with subprocess.Popen([GOSSIP, "undo", "--dir", self.path("c"), wrong, "--yes"], stdout=subprocess.DEVNULL) as first:
+            wait_until(lambda: "c" in self.lines("c", "clock")[0]["clock"], "the first undo writes")
+            first.kill()
+        self.do("c", "publish", "comes after the last batch of the killed one")
+        self.do("c", "undo", wrong, "--yes")
+        self.assertEqual(self.lines("c", "undo", wrong, "--yes")[0]["skipped"], count + 100)
+        self.assertEqual(self.lines("c", "clock")[0]["clock"]["c"], count + 100)
+        for name in "abc":
+            self.follow(name, "c")
+            self.assertTrue(self.held(name) == {**prices, "price/7": "corrected"}, name)
+
+    def test_each_verdict(self):
+        none = json.loads(self.call("a", "get", "--json", "k").out)["context"]
+        self.load("a", dict.fromkeys(["put", "replaced", "conflict", "changed"], "\x1b[2J") | {"same": "wrong"})
+        self.do("a", "put", "--context", none, "conflict", "other")
+        self.do("a", "put", "--ttl", "1h", "ttl", "old")
+        wrong = self.load("a", dict.fromkeys(["put", "delete", "replaced", "same", "conflict", "changed", "ttl"], "wrong"))
+        self.do("a", "put", "replaced", "later")
+        self.do("a", "put", "--context", none, "changed", "beside")
+        before = self.held("a")
+        *steps, summary = self.lines("a", "undo", wrong)
+        self.assertEqual([step.get("reason", step["action"]) for step in steps], [step["key"] for step in steps])
+        self.assertEqual(summary, {"keys": 7, "planned": 2, "written": 0, "skipped": 2, "refused": 3})
+        self.assertRegex(self.do("a", "undo", wrong, "--key", "p"), r"^put +put +wrong -> \\x1b\[2J \(a:1\)\n1 key")
+        self.assertEqual(self.held("a"), before)
+        result = self.call("a", "undo", wrong, "--yes")
+        self.check(result, CONFLICT)
+        self.assertRegex(result.out, rb"^refuse +conflict .*other \(a:6\).*\nrefuse +changed .*\nrefuse +ttl .*\n7 keys: 2 written")
+        del before["delete"]
+        self.assertEqual(self.held("a"), before | {"put": "\\x1b[2J"})
+
+    def test_a_wrong_ttl_is_taken_back(self):
+        self.do("a", "put", "k", "v")
+        self.do("a", "undo", "--yes", self.do("a", "put", "--ttl", "1h", "k", "v"))
+        self.assertNotIn("ttl_ms", self.lines("a", "get", "k")[0]["values"][0])
+
+    def test_ranges_that_are_refused(self):
+        self.add("b")
+        self.do("b", "put", "--received-by", "1", "k", "v")
+        self.load("a", {"x": "1", "y": "2"})
+        self.prune("a", 1)
+        for bad in "a", "a:2..", "a:2..a:1", "b:1..a:2", "a:0", "a:1..a:2..a:3":
+            self.check(self.call("a", "undo", "--yes", bad), USAGE, b"")
+        self.check(self.call("a", "undo", "--yes", "a:2..a:3"), NO, b"", "not here")
+        self.check(self.call("a", "undo", "--yes", "a:1..a:2"), NO, b"", ["pruned", "--backup"])
+
+    def test_a_terminal_is_told_how_to_undo(self):
+        values = {"p/1": "1", "p/2": "2"}
+        self.load("a", values)
+        for words, code in ((["load", "-"], OK), (["delete", "--prefix", "p/"], OK),
+                            (["delete", "--all", "--received-by", "1", "--timeout", "1ms"], TIMED_OUT)):
+            ours, theirs = pty.openpty()
+            with open(ours, encoding="utf-8") as terminal:
+                done = subprocess.run([GOSSIP, *words, "--json", "--dir", self.path("a")], input=b"key,value\np/1,9\n",
+                                      stdout=subprocess.PIPE, stderr=theirs, timeout=PATIENCE, check=False)
+                os.close(theirs)
+                command = shlex.split(next(line for line in terminal if "undo" in line).partition("back: gossip")[2])
+            self.assertEqual((done.returncode, json.loads(done.stdout.splitlines()[-1])["range"]), (code, command[-1]))
+            self.assertNotEqual(self.held("a"), values)
+            self.check(gossip(*command, "--yes"), OK)
+            self.assertEqual(self.held("a"), values)
+
+    def test_nobody_gains_a_right(self):
+        os.mkdir(self.path("r"))
+        self.down("a")
+        self.up("a", "--readers", self.path("r"))
+        self.add("shop", "--writes", "s/")
+        values = {"price": "1", "s/a": "2", "s/b": "3"}
+        wrong = self.load("a", values)
+        self.follow("shop", "a")
+        for name in "r", "shop":
+            self.assertIn("3 to write", self.do(name, "undo", wrong))
+            self.assertEqual(self.call(name, "undo", wrong, "--yes").code, PERMISSION)
+            self.assertEqual(self.call(name, "delete", "--all").code, PERMISSION)
+            self.assertEqual(self.held(name), values)
+        self.do("shop", "undo", wrong, "--yes", "--key", "s/")
+        self.assertEqual(self.held("shop"), {"price": "1"})
+
+    def test_history_and_backup_have_the_value_below_the_floor(self):
+        backup = self.path("monday.db")
+        self.load("a", {"k": "old\x07", "k2": "other"})
+        self.prune("a", 1)
+        self.do("a", "backup", backup)
+        saved = Path(backup).read_bytes()
+        self.do("a", "delete", "k")
+        self.do("a", "put", "k", "new")
+        running = self.call("a", "get", "--history", "k")
+        self.assertEqual([line.split(None, 1)[1] for line in running.out.decode().splitlines()],
+                         ["a:4  present   put new", "a:3  replaced  delete", "a:1  replaced  put old\\x07"])
+        self.assertIn("older versions may be missing", running.err)
+        self.assertEqual(self.call("a", "get", "--history", "none").code, NO)
+        self.down("a")
+        self.assertEqual(self.call("a", "get", "--history", "k").out, running.out)
+        self.check(gossip("get", "--backup", backup, "k"), OK, b"old\x07")
+        self.check(gossip("get", "--backup", backup, "none"), NO, b"", "in this backup")
+        self.assertIn(b"a:1  present", gossip("get", "--backup", backup, "--history", "k").out)
+        self.assertIn(b"put\tk2\tother\n", gossip("view", "--backup", "-", stdin=saved).out)
+        self.check(gossip("view", "--backup", backup, "--follow"), USAGE)
+        self.check(gossip("view", "--backup", self.key), DAMAGED, b"", "as a backup")
+        self.assertEqual(Path(backup).read_bytes(), saved)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
