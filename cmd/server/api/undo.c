@@ -118,6 +118,14 @@ static void clear(struct api_stream *stream)
     undo_close(((struct undo_stream *)stream)->undo);
 }
 
+static bool refuse_range(struct api_response *response)
+{
+    api_answer_error(response, 400, EXIT_USAGE,
+                     "a range names two events of one author, the earlier one first",
+                     "write one such as n1:41..n1:153");
+    return false;
+}
+
 /* Returns false if it has answered with an error. */
 static bool read_range(const struct subject *subject, const char *text,
                        struct undo_range *ret_range, struct api_response *response)
@@ -128,6 +136,8 @@ static bool read_range(const struct subject *subject, const char *text,
     struct text start = {0};
     bool is_read;
 
+    if (dots && strchr(dots, ':') != strrchr(dots, ':'))
+        return refuse_range(response);
     text_print(&start, "%.*s", (int)(dots ? (size_t)(dots - text) : strlen(text)), text);
     if (start.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
@@ -136,12 +146,8 @@ static bool read_range(const struct subject *subject, const char *text,
     text_clear(&start);
     if (!is_read)
         return false;
-    if (first.author != last.author || first.seq > last.seq || first.seq == 0) {
-        api_answer_error(response, 400, EXIT_USAGE,
-                         "a range has events of one author, the earlier one first",
-                         "write one such as n1:41..n1:153");
-        return false;
-    }
+    if (first.author != last.author || first.seq > last.seq || first.seq == 0)
+        return refuse_range(response);
     *ret_range = (struct undo_range){first.author, first.seq, last.seq};
     return true;
 }
