@@ -39,6 +39,7 @@ void take_destroy(struct gossip_node *node, struct take *take)
     gossip_vclock_clear(&take->own_kept);
     floor_commit_clear(&take->commit);
     taken_links_clear(&take->links);
+    proven_clear(&take->proven);
     free(take->authors);
     free(take->opened.data);
     free(take);
@@ -445,6 +446,8 @@ static bool check_kept(const struct gossip_node *node, struct take *take,
 {
     struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
 
+    if (excerpt->seal != NULL && !is_bare(excerpt))
+        return proven_check(&take->proven, node->crypto, &owner, excerpt);
     return is_bare(excerpt) ? taken_links_check(&take->links, node->crypto, &owner, excerpt)
                             : proving_check(node, owner.key, owner.epoch, excerpt);
 }

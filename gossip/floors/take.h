@@ -21,6 +21,7 @@
 
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/taken_links.h"
+#include "gossip/format/proven.h"
 
 enum take_state {
     TAKE_AUTHORS,  /* It gathers the authors, in memory. */
@@ -53,6 +54,7 @@ struct take {
     struct floor_commit commit;
     size_t unsaved;           /* The bytes of the items that wait in commit. */
     struct taken_links links; /* The caller adds them, before the first kept event. */
+    struct proven proven;     /* For events that bring their own links, as in an archive. */
     bool is_forced;           /* The caller sets it: as in struct floor_marks. */
     bool shares_commits;      /* Set by the caller: several small pages are saved in one commit. */
     struct place place;       /* The place of the last kept event that was looked at. */

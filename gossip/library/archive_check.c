@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "gossip/format/eviction.h"
+#include "gossip/format/proven.h"
 
 struct checking {
     struct archive_reader reader;
@@ -20,6 +21,7 @@ struct checking {
     struct writer contexts; /* Of the floor's authors, until all of these are known. */
     size_t *noted;          /* By some bits of an entry: where it may stand in contexts already. */
     struct place place;     /* Of the last kept event. */
+    struct proven proven;
 };
 
 /* Finds a certificate of key. If rights is not 0, the cluster's key must have signed the
@@ -312,8 +314,7 @@ static bool excerpt_fits(struct checking *checking, const struct author *author,
     uint64_t count = end.seq - excerpt->seq;
 
     if (excerpt->seal != NULL)
-        return excerpt_follow(checking->crypto, &owner, excerpt, excerpt->link_count, end.hash) &&
-               seal_verify(checking->crypto, end.hash, owner.key, excerpt->seal);
+        return proven_check(&checking->proven, checking->crypto, &owner, excerpt);
     if (author_is_contested(author, excerpt->seq))
         return true;
     return author->stored.cut != 0 &&
@@ -481,6 +482,7 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
     archive_floor_show(checking->floor, ret_floor);
     free(checking->contexts.data);
     free(checking->noted);
+    proven_clear(&checking->proven);
     archive_close(&checking->reader);
     keyring_clear(&checking->keyring);
     records_clear(&checking->records);

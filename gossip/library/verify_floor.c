@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "gossip/floors/floor_store.h"
-#include "gossip/floors/proving.h"
+#include "gossip/format/proven.h"
 
 struct check {
     struct gossip_node *node;
@@ -13,6 +13,7 @@ struct check {
     /* Checks the counts of shared links. Each kept event adds a hash of its links' key, and each
      * stored count subtracts that hash as often. The result must be 0. */
     uint64_t links_sum;
+    struct proven proven;
 };
 
 static void fault(const struct check *check, const char *text)
@@ -21,14 +22,15 @@ static void fault(const struct check *check, const char *text)
 }
 
 /* An excerpt may lack its seal only if its links lead up to a cut. */
-static bool is_proven(const struct gossip_node *node, const struct author *author,
+static bool is_proven(struct check *check, const struct author *author,
                       const struct excerpt *excerpt)
 {
+    const struct gossip_node *node = check->node;
     struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
     uint8_t hash[GOSSIP_HASH_SIZE];
 
     if (excerpt->seal != NULL)
-        return proving_check(node, author->stored.key, author->stored.epoch, excerpt);
+        return proven_check(&check->proven, node->crypto, &owner, excerpt);
     return author_is_contested(author, excerpt->seq + excerpt->link_count + 1) &&
            excerpt_follow(node->crypto, &owner, excerpt, 0, hash);
 }
@@ -69,15 +71,16 @@ static bool covers_frame(const struct gossip_node *node, const struct author *au
 
 /* Checks an author's base against its event at the floor, and returns the fault or NULL. If that
  * event is behind a cut, it was accepted without a proof, so we demand none. */
-static const char *judge_base(const struct gossip_node *node, const struct author *author,
+static const char *judge_base(struct check *check, const struct author *author,
                               const struct base *base, const struct gossip_vclock *context,
                               const struct excerpt *last)
 {
+    const struct gossip_node *node = check->node;
     bool counts = !author_is_contested(author, author->stored.floor);
 
     if (last->seq != author->stored.floor ||
         memcmp(last->author, author->stored.id, GOSSIP_ID_SIZE) != 0 ||
-        (counts && !is_proven(node, author, last)))
+        (counts && !is_proven(check, author, last)))
         return "the event at the floor does not fit its seal";
     if (base->chain.seq != last->seq ||
         memcmp(base->chain.hash, last->hash, GOSSIP_HASH_SIZE) != 0 ||
@@ -107,7 +110,7 @@ static int check_copy(const struct check *check, const struct author *author,
     return found;
 }
 
-static int check_base(const struct check *check, const struct author *author)
+static int check_base(struct check *check, const struct author *author)
 {
     const struct gossip_node *node = check->node;
     const char *text = NULL;
@@ -122,7 +125,7 @@ static int check_base(const struct check *check, const struct author *author)
     if (error >= 0)
         error = floor_read_author(node, author->stored.id, &blob, &shown);
     if (error >= 0)
-        text = judge_base(node, author, &base, &context, &shown.last);
+        text = judge_base(check, author, &base, &context, &shown.last);
     else if (error == GOSSIP_ERR_DAMAGED)
         text = "the state at the floor is missing or cannot be read";
     if (error >= 0 && text == NULL) {
@@ -145,7 +148,7 @@ static uint64_t hash_links_key(const uint8_t *author, const uint8_t *seal)
 }
 
 /* Returns the fault, or NULL. */
-static const char *judge_kept(const struct gossip_node *node, const struct author *author,
+static const char *judge_kept(struct check *check, const struct author *author,
                               const struct kept_event *event)
 {
     struct page_item item = {place_key(&event->place)[0] == '\0' ? PAGE_COPY : PAGE_VALUE,
@@ -157,7 +160,7 @@ static const char *judge_kept(const struct gossip_node *node, const struct autho
         return "another event is kept in its place";
     if (excerpt.seq > author->stored.floor && !author_is_contested(author, excerpt.seq))
         return "is kept, but lies above the floor";
-    return is_proven(node, author, &event->excerpt) ? NULL : "is kept, but does not fit its seal";
+    return is_proven(check, author, &event->excerpt) ? NULL : "is kept, but does not fit its seal";
 }
 
 static int check_kept_event(struct check *check, struct kept_event *event)
@@ -170,7 +173,11 @@ static int check_kept_event(struct check *check, struct kept_event *event)
 
     if (error >= 0 && event->excerpt.seal != NULL && event->excerpt.link_count > 0) {
         check->links_sum += hash_links_key(event->excerpt.author, event->excerpt.seal);
-        error = kept_get_links(kept_of(node), event);
+        /* Links that another value has proven need no second read, unless a patch has its own. */
+        event->excerpt.links =
+            floor_is_patched(&node->floor) ? NULL : proven_links(&check->proven, &event->excerpt);
+        if (event->excerpt.links == NULL)
+            error = kept_get_links(kept_of(node), event);
     }
     if (error < 0 && error != GOSSIP_ERR_DAMAGED)
         return error;
@@ -179,7 +186,7 @@ static int check_kept_event(struct check *check, struct kept_event *event)
         return GOSSIP_OK;
     }
     if (error >= 0)
-        text = judge_kept(node, node->authors.items[number], event);
+        text = judge_kept(check, node->authors.items[number], event);
     if (text != NULL)
         check->report(check->context, node->authors.items[number], place_seq(&event->place), text);
     return GOSSIP_OK;
@@ -256,8 +263,11 @@ int verify_floor(struct gossip_node *node, verify_floor_report *report, void *co
         if (node->authors.items[i]->stored.floor > 0)
             error = check_base(&check, node->authors.items[i]);
     }
+    /* An anchor has its own links, which say nothing about the stored ones of the same seal. */
+    proven_clear(&check.proven);
     if (error >= 0)
         error = check_kept(&check);
+    proven_clear(&check.proven);
     if (error >= 0)
         error = node->floor.table->ops->scan(node->floor.table, SPACE_AUDITS, (const uint8_t *)"",
                                              0, pass_entry, NULL);

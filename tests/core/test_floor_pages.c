@@ -10,6 +10,7 @@
 #include "gossip/sync/audit.h"
 #include "gossip/sync/gap.h"
 #include "gossip/sync/pages.h"
+#include "gossip/format/proven.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_floors.h"
 
@@ -553,6 +554,62 @@ GUARD(end_of_an_archive_must_be_what_its_exporter_signed)
     }
 }
 
+static const struct gossip_crypto *real_crypto;
+static unsigned signatures;
+
+static bool count_signature(const uint8_t *signature, const void *data, size_t size,
+                            const uint8_t *key)
+{
+    signatures++;
+    return real_crypto->verify(signature, data, size, key);
+}
+
+/* A seal that is known must not excuse any false part of a later excerpt. */
+GUARD(shared_seal_is_verified_once)
+{
+    struct gossip_crypto counting;
+    struct kept_event kept = {0};
+    struct proven proven = {0};
+    struct chain_owner owner;
+    struct chain_owner other;
+
+    halt(2);
+    for (unsigned i = 0; i < 26; i++)
+        OK(try_publish(n1, &(struct publish_terms){.key = {(char)('a' + (i * 7 + 3) % 26)}}, 1));
+    prune_all_but(n1, 0);
+    real_crypto = n1->crypto;
+    counting = *real_crypto;
+    counting.verify = count_signature;
+    n1->crypto = &counting;
+    OK(gossip_verify(world_gossip(halted_world, 0), NULL, NULL, NULL));
+    n1->crypto = real_crypto;
+    assert_in_range(signatures, 1, 10);
+
+    owner = other = (struct chain_owner){n1->identity->cluster, n1->identity->key,
+                                         author_of(n1, n1)->stored.epoch};
+    other.key = n2->identity->key;
+    while (kept_next(kept_of(n1), NULL, &kept) == 1) {
+        struct excerpt moved;
+
+        OK(kept_get_links(kept_of(n1), &kept));
+        for (size_t i = 0; i < kept.excerpt.link_count; i++) {
+            kept.links.data[kept.links.size - 1 - i * PROOF_LINK_SIZE] ^= 1;
+            assert_false(proven_check(&proven, real_crypto, &owner, &kept.excerpt));
+            kept.links.data[kept.links.size - 1 - i * PROOF_LINK_SIZE] ^= 1;
+        }
+        assert_true(proven_check(&proven, real_crypto, &owner, &kept.excerpt));
+        assert_false(proven_check(&proven, real_crypto, &other, &kept.excerpt));
+        moved = kept.excerpt;
+        moved.link_count = 0;
+        assert_int_equal(proven_check(&proven, real_crypto, &owner, &moved),
+                         kept.excerpt.link_count == 0);
+        kept.bytes.data[kept.bytes.size - 1] ^= 1;
+        assert_false(proven_check(&proven, real_crypto, &owner, &kept.excerpt));
+    }
+    kept_event_clear(&kept);
+    proven_clear(&proven);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -571,6 +628,7 @@ int main(void)
         GUARD_TEST(version_of_a_page_changes_with_the_floor),
         GUARD_TEST(value_of_a_peer_is_not_taken_after_the_floor_has_moved),
         GUARD_TEST(end_of_an_archive_must_be_what_its_exporter_signed),
+        GUARD_TEST(shared_seal_is_verified_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
