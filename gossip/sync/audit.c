@@ -12,6 +12,7 @@
 #include "gossip/history/coverage.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
+#include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/pages.h"
 #include "gossip/sync/pruned_branch.h"
@@ -40,6 +41,7 @@ struct audit {
     uint64_t end_ms;
     /* Sums up the floors, values and cuts of both nodes when the comparison began. */
     uint8_t stamp[AUDIT_STAMP_SIZE];
+    uint64_t cuts;              /* cuts_sum() at that time. */
     uint64_t passed;            /* Our floor when we asked for the page. */
     struct gossip_vclock clock; /* What the peer had confirmed by then. */
     /* True: we look for values that the peer shows although they were replaced. False: we look for
@@ -170,6 +172,23 @@ static const char *why_not_compare(const struct gossip_node *node, const struct 
     return has_our_floor(node, peer) ? NULL : "it lacks events below our floor";
 }
 
+/* What the removals of members add to cuts_sum(). A removal cuts no author, so it changes no value.
+ * Any eviction may: the peer can have had events behind its cut that we never saw. */
+static uint64_t sum_removals(const struct gossip_node *node)
+{
+    const uint8_t *cluster = node->identity->cluster;
+    const struct signed_record *record;
+    uint64_t sum = 0;
+    size_t place = 0;
+
+    if (members_certificate(node, cluster) != NULL)
+        return 0;
+    while ((record = records_next_about(&node->records, GOSSIP_SIGNED_EVICTION, cluster, &place)) !=
+           NULL)
+        sum += get_fixed(record->id, 8);
+    return sum;
+}
+
 int audit_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
@@ -184,7 +203,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
         (peer->holdings.flags & RECEIPT_TAKES_VALUES) != 0 && pruned_branch_may_be_at(node, peer);
     put_fixed(stamp, node->floor.marks.taken | (uint64_t)reads_branches << 63, 8);
     put_fixed(stamp + 8, peer->holdings.revision, 8);
-    put_fixed(stamp + 16, peer->holdings.cuts, 8);
+    put_fixed(stamp + 16, peer->holdings.cuts - sum_removals(node), 8);
     result = was_compared(node, peer, stamp);
     if (result > 0 && reads_branches)
         peer->holdings.branch_cuts = peer->holdings.cuts;
@@ -198,6 +217,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
     if (node->audits.present == NULL)
         return GOSSIP_ERR_NOMEM;
     memcpy(node->audits.present->stamp, stamp, AUDIT_STAMP_SIZE);
+    node->audits.present->cuts = peer->holdings.cuts;
     node->audits.present->corrects = corrects(node, peer);
     node->audits.present->reads_branches = reads_branches;
     node->audits.present->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
@@ -318,7 +338,7 @@ static int read_item(struct gossip_node *node, const struct page_item *item, str
 /* Whether both nodes still have the cuts of the beginning. A cut can bring values back. */
 static bool has_same_cuts(const struct gossip_node *node, struct reader *page)
 {
-    uint64_t cuts = get_fixed(node->audits.present->stamp + 16, 8);
+    uint64_t cuts = node->audits.present->cuts;
     struct page_item item;
 
     return page_next(page, &item) && item.kind == PAGE_VERSION && item.size == PAGE_VERSION_SIZE &&
@@ -334,7 +354,7 @@ static int finish(struct gossip_node *node, struct audit *audit)
     if (audit->must_repeat)
         return GOSSIP_OK;
     if (audit->reads_branches)
-        peer->holdings.branch_cuts = get_fixed(audit->stamp + 16, 8);
+        peer->holdings.branch_cuts = audit->cuts;
     if (node->floor.exists)
         return blob_put(&audit->commit.changes.table, key_of(peer),
                         &(struct writer){.data = audit->stamp, .size = AUDIT_STAMP_SIZE}, 0);

@@ -610,6 +610,34 @@ GUARD(shared_seal_is_verified_once)
     proven_clear(&proven);
 }
 
+GUARD(values_are_compared_again_after_an_eviction_but_not_after_a_removal)
+{
+    for (int evicts = 0; is_case(evicts, 2); evicts++) {
+        struct gossip_notice notice;
+        struct writer page;
+        struct query query;
+
+        halt(3);
+        prune_all_but(n1, 0);
+        n1->floor.marks.is_thinned = 1;
+        OK(audit_review(n1, peer_of(n1, n2)->number));
+        OK(audit_time(n1));
+        query = asked_query();
+        page = open_page(&query);
+        give(&page);
+        OK(audit_work(n1, &notice));
+        assert_null(n1->audits.present);
+
+        assert_int_equal(
+            (evicts ? give_eviction : give_removal)(n1, by_cluster(), n3->identity->key),
+            GOSSIP_DATAGRAM_ACCEPTED);
+        peer_of(n1, n2)->holdings.cuts = cuts_sum(n1);
+        peer_of(n1, n2)->audit_ms = 0;
+        OK(audit_review(n1, peer_of(n1, n2)->number));
+        assert_int_equal(n1->audits.present != NULL, evicts);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -629,6 +657,7 @@ int main(void)
         GUARD_TEST(value_of_a_peer_is_not_taken_after_the_floor_has_moved),
         GUARD_TEST(end_of_an_archive_must_be_what_its_exporter_signed),
         GUARD_TEST(shared_seal_is_verified_once),
+        GUARD_TEST(values_are_compared_again_after_an_eviction_but_not_after_a_removal),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
