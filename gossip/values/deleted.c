@@ -3,52 +3,72 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/state/outbox.h"
+#include "gossip/base/array.h"
+#include "gossip/base/bytes.h"
 
-enum { STRETCHES_MAX = 1024 };
+/* Each living key may end a stretch. This is enough for 100,000 of them with 16 bytes each. */
+enum { BYTES_MAX = 6 << 20 };
 
 /* A range of keys without a value: it includes from, and ends just short of before. */
 struct keys {
-    char from[GOSSIP_VALUE_KEY_MAX + 1];
-    char before[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: there is no end. */
-    uint64_t count;                        /* About how many keys it has. */
-    uint64_t delivery;                     /* When it last grew. */
+    uint64_t count;     /* About how many keys it has. */
+    uint64_t delivery;  /* When it last grew. */
+    const char *before; /* Stands behind from. Empty: there is no end. */
+    char from[];
 };
 
 struct deleted {
-    struct keys *items[STRETCHES_MAX]; /* Ascending. */
+    struct keys **items; /* Ascending. */
     size_t count;
+    size_t capacity;
+    size_t bytes;
     /* Tells when the stretches are outdated, since a cut or a peer can bring values back without an
      * event. */
     uint64_t version;
 };
 
-static void drop(struct deleted *deleted, size_t index)
+static size_t size_of(const char *from, const char *before)
 {
-    free(deleted->items[index]);
-    memmove(&deleted->items[index], &deleted->items[index + 1],
-            (--deleted->count - index) * sizeof(struct keys *));
+    return sizeof(struct keys) + strlen(from) + strlen(before) + 2;
 }
 
-static void drop_all(struct deleted *deleted)
+static void release(struct deleted *deleted, struct keys *keys)
 {
-    while (deleted->count > 0)
-        drop(deleted, deleted->count - 1);
+    deleted->bytes -= size_of(keys->from, keys->before);
+    free(keys);
+}
+
+/* Drops the stretches that have at most so many keys. */
+static void drop_short(struct deleted *deleted, uint64_t count)
+{
+    size_t left = 0;
+
+    for (size_t i = 0; i < deleted->count; i++) {
+        if (deleted->items[i]->count <= count)
+            release(deleted, deleted->items[i]);
+        else
+            deleted->items[left++] = deleted->items[i];
+    }
+    deleted->count = left;
 }
 
 void deleted_destroy(struct deleted *deleted)
 {
-    if (deleted != NULL)
-        drop_all(deleted);
+    if (deleted == NULL)
+        return;
+    drop_short(deleted, UINT64_MAX);
+    free(deleted->items);
     free(deleted);
 }
 
 static void check_version(const struct gossip_node *node, struct deleted *deleted)
 {
-    uint64_t version = cuts_sum(node) + node->floor.marks.found;
+    uint64_t version = node->floor.marks.found;
 
+    for (const struct author *author = node->authors.cut; author != NULL; author = author->next_cut)
+        version += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
     if (deleted->version != version)
-        drop_all(deleted);
+        drop_short(deleted, UINT64_MAX);
     deleted->version = version;
 }
 
@@ -74,74 +94,93 @@ static int compare_end(const struct keys *keys, const char *key)
     return keys->before[0] == '\0' ? 1 : strcmp(keys->before, key);
 }
 
-static void set_key(char to[GOSSIP_VALUE_KEY_MAX + 1], const char *key)
+/* Puts a stretch in the place of those from first to just short of end. from may point into those,
+ * and so may like->before. */
+static int replace(struct deleted *deleted, size_t first, size_t end, const char *from,
+                   const struct keys *like)
 {
-    memmove(to, key == NULL ? "" : key, key == NULL ? 1 : strlen(key) + 1);
+    struct keys **items = array_reserve(deleted->items, &deleted->capacity, deleted->count + 1,
+                                        sizeof(struct keys *));
+    size_t size = strlen(from) + 1;
+    struct keys *keys;
+
+    if (items == NULL)
+        return GOSSIP_ERR_NOMEM;
+    deleted->items = items;
+    keys = malloc(size_of(from, like->before));
+    if (keys == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *keys = *like;
+    memcpy(keys->from, from, size);
+    keys->before = memcpy(keys->from + size, like->before, strlen(like->before) + 1);
+    deleted->bytes += size_of(from, like->before);
+    for (size_t i = first; i < end; i++)
+        release(deleted, items[i]);
+    if (end != first + 1)
+        memmove(items + first + 1, items + end, (deleted->count - end) * sizeof(struct keys *));
+    items[first] = keys;
+    deleted->count = deleted->count + 1 - (end - first);
+    return GOSSIP_OK;
 }
 
-/* Inserts a stretch. If the list is full, first drops the stretch with the fewest keys. */
-static int insert(struct deleted *deleted, const struct keys *keys)
+/* Frees a good part at once, since each pass looks at all stretches. */
+static void make_room(struct deleted *deleted)
 {
-    struct keys *copy = malloc(sizeof(*copy));
-    size_t place = 0;
-
-    if (copy == NULL)
-        return GOSSIP_ERR_NOMEM;
-    *copy = *keys;
-    if (deleted->count == STRETCHES_MAX) {
-        for (size_t i = 1; i < deleted->count; i++)
-            place = deleted->items[i]->count < deleted->items[place]->count ? i : place;
-        drop(deleted, place);
-    }
-    place = place_of(deleted, copy->from);
-    memmove(&deleted->items[place + 1], &deleted->items[place],
-            (deleted->count++ - place) * sizeof(struct keys *));
-    deleted->items[place] = copy;
-    return GOSSIP_OK;
+    if (deleted->bytes <= BYTES_MAX)
+        return;
+    for (uint64_t count = 1; deleted->bytes > BYTES_MAX - BYTES_MAX / 8; count += 1 + count / 4)
+        drop_short(deleted, count);
 }
 
 int deleted_add(struct gossip_node *node, struct deleted **all, const char *key, const char *next)
 {
-    struct keys keys = {.count = 1, .delivery = node->delivery};
+    struct keys keys = {.count = 1, .delivery = node->delivery, .before = next == NULL ? "" : next};
     struct deleted *deleted = *all != NULL ? *all : (*all = calloc(1, sizeof(**all)));
-    size_t place;
+    size_t first;
+    size_t end;
 
     if (deleted == NULL)
         return GOSSIP_ERR_NOMEM;
     check_version(node, deleted);
-    set_key(keys.from, key);
-    set_key(keys.before, next);
-    place = place_of(deleted, key);
-    if (place > 0 && compare_end(deleted->items[place - 1], key) >= 0)
-        set_key(keys.from, deleted->items[--place]->from);
-    while (place < deleted->count && compare_end(&keys, deleted->items[place]->from) >= 0) {
-        if (keys.before[0] != '\0' && compare_end(deleted->items[place], keys.before) > 0)
-            set_key(keys.before, deleted->items[place]->before);
-        keys.count += deleted->items[place]->count;
-        drop(deleted, place);
+    make_room(deleted);
+    first = place_of(deleted, key);
+    if (first > 0 && compare_end(deleted->items[first - 1], key) >= 0)
+        key = deleted->items[--first]->from;
+    for (end = first; end < deleted->count && compare_end(&keys, deleted->items[end]->from) >= 0;
+         end++) {
+        if (keys.before[0] != '\0' && compare_end(deleted->items[end], keys.before) > 0)
+            keys.before = deleted->items[end]->before;
+        keys.count += deleted->items[end]->count;
     }
-    return insert(deleted, &keys);
+    return replace(deleted, first, end, key, &keys);
 }
 
 int deleted_remove(struct deleted *deleted, const char *key, const char *next)
 {
     size_t place = place_of(deleted, key);
-    struct keys *left;
-    struct keys right;
+    struct keys *whole;
+    int error = GOSSIP_OK;
 
     if (place == 0 || compare_end(deleted->items[place - 1], key) <= 0)
         return GOSSIP_OK;
-    left = deleted->items[place - 1];
-    right = *left;
-    set_key(left->before, key);
-    if (next != NULL && compare_end(&right, next) > 0)
-        right.count = left->count = (left->count + 1) / 2;
-    else
-        next = NULL;
-    if (strcmp(left->from, key) == 0)
-        drop(deleted, place - 1);
-    set_key(right.from, next);
-    return next == NULL ? GOSSIP_OK : insert(deleted, &right);
+    whole = deleted->items[place - 1];
+    if (next != NULL && compare_end(whole, next) > 0) {
+        whole->count = (whole->count + 1) / 2;
+        error = replace(deleted, place, place, next, whole);
+    }
+    if (strcmp(whole->from, key) == 0) {
+        release(deleted, whole);
+        memmove(deleted->items + place - 1, deleted->items + place,
+                (deleted->count-- - place) * sizeof(struct keys *));
+    } else if (error >= 0) {
+        error = replace(
+            deleted, place - 1, place, whole->from,
+            &(struct keys){.count = whole->count, .delivery = whole->delivery, .before = key});
+    }
+    if (error < 0)
+        drop_short(deleted, UINT64_MAX); /* No stretch may hide the key. */
+    make_room(deleted);
+    return error;
 }
 
 const char *deleted_find(struct gossip_node *node, struct deleted *deleted, const char *key,

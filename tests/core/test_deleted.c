@@ -76,10 +76,35 @@ static void test_stretches_that_do_not_hold(void **state)
     deleted_destroy(deleted);
 }
 
+/* Living keys part the expired ones into many stretches. Past the limit, the long ones stay. */
+static void test_many_stretches(void **state)
+{
+    static struct gossip_node node;
+    struct deleted *deleted = NULL;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    char next[GOSSIP_VALUE_KEY_MAX + 1];
+
+    (void)state;
+    note(&node, &deleted, 1, true);
+    note(&node, &deleted, 2, true);
+    for (unsigned i = 0; i < 40000; i += 2) {
+        snprintf(key, sizeof(key), "m%0200u", i);
+        snprintf(next, sizeof(next), "m%0200u", i + 1);
+        assert_int_equal(deleted_add(&node, &deleted, key, next), GOSSIP_OK);
+        node.records.eviction_sum++; /* As by the removal of a member. */
+        snprintf(key, sizeof(key), "m%0200u", 0u);
+        assert_true(i > 20000 || deleted_find(&node, deleted, key, 0) != NULL);
+    }
+    assert_null(deleted_find(&node, deleted, key, 0));
+    assert_string_equal(deleted_find(&node, deleted, "k01", 0), "k03");
+    deleted_destroy(deleted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_against_a_model),
+        cmocka_unit_test(test_many_stretches),
         cmocka_unit_test(test_stretches_that_do_not_hold),
     };
 
