@@ -292,6 +292,7 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
                 .store = server->store,
                 .counted = server->store,
                 .directory = &server->directory,
+                .turns = &server->turns,
                 .payload_max = options->node.payload_max,
                 .joins = joins_list(server->joins),
                 .inviter = server->inviter,
@@ -733,9 +734,15 @@ int gossip_server_timeout_ms(struct gossip_server *server)
     timeout_ms = earlier(timeout_ms, http_tcp_timeout_ms(server->page.server));
     timeout_ms = earlier(timeout_ms, joins_timeout_ms(server->joins));
     timeout_ms = earlier(timeout_ms, api_prune_timeout_ms(server->api));
+    timeout_ms = earlier(timeout_ms, api_count_timeout_ms(server->api));
     timeout_ms = earlier(timeout_ms, inviter_timeout_ms(server->inviter));
     timeout_ms = earlier(timeout_ms, troubles_timeout_ms(&server->troubles));
     return api_backs_up(server->api) ? 0 : timeout_ms;
+}
+
+static void note_work(struct gossip_server *server, const char *work)
+{
+    turns_note(&server->turns, work, now_us(NULL));
 }
 
 /* Handles requests first, so that all their events share one commit. The next turn starts at once
@@ -744,25 +751,37 @@ static int run_turn(struct gossip_server *server, int wait_ms)
 {
     bool is_page_due = http_tcp_timeout_ms(server->page.server) == 0;
     struct pollfd waits[WAITS];
+    int ready;
     int error;
 
     list_waits(server, waits);
-    if (poll(waits, WAITS, earlier(gossip_server_timeout_ms(server), wait_ms)) < 0 &&
-        errno != EINTR && errno != ENOMEM)
+    ready = poll(waits, WAITS, earlier(gossip_server_timeout_ms(server), wait_ms));
+    if (ready < 0 && errno != EINTR && errno != ENOMEM)
         return GOSSIP_ERR_IO;
     server->is_own_ready = waits[WAIT_OWN].revents != 0;
+    turns_begin(&server->turns, now_us(NULL));
     error = run_http(server);
+    note_work(server, "requests");
     if (error == GOSSIP_OK) {
         api_prune(server->api);
+        note_work(server, "pruning");
         error = run_gossip(server, false);
+        note_work(server, "events");
     }
     if (error == GOSSIP_OK)
         error = joins_run(server->joins, waits[WAIT_JOINS].revents != 0, server->gossip,
                           server->transport, server->log);
+    note_work(server, "joins");
     if (error == GOSSIP_OK && (waits[WAIT_PAGE].revents != 0 || is_page_due))
         error = http_tcp_run(server->page.server);
+    note_work(server, "page");
     if (error == GOSSIP_OK && api_backs_up(server->api))
         api_back_up(server->api);
+    note_work(server, "backup");
+    if (error == GOSSIP_OK && ready == 0)
+        api_count(server->api);
+    note_work(server, "counting");
+    turns_end(&server->turns, server->log);
     return error;
 }
 

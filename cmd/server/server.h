@@ -11,6 +11,7 @@
 #include "cmd/server/node/joins.h"
 #include "cmd/server/node/options.h"
 #include "cmd/server/node/troubles.h"
+#include "cmd/server/node/turns.h"
 #include "gossip/server.h"
 #include "store/base/process.h"
 
@@ -54,6 +55,7 @@ struct gossip_server {
     struct port probes;
     struct port page;
     struct troubles troubles;
+    struct turns turns;
     int error;  /* That has stopped it. */
     char *path; /* Of the directory, for after a chdir(). */
     struct process_mark process;

@@ -39,17 +39,4 @@ int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock
 /* Makes values_go_to() show the values as of those events. NOMEM. */
 int values_set_back(struct gossip_values *values, const struct gossip_reader *reader);
 
-/* These two move a listing to one key, and gossip_values_next() then shows only that key.
- * values_go_on() moves to the next key, and returns 1, or 0 at the end. values_go_to() moves to the
- * key of an event, and returns 1 if no event after that delivery has written the key. Errors as of
- * gossip_values_next().
- *
- * An unsorted listing may stop at steps that show nothing, and fails with PRUNED if one of its
- * events is pruned meanwhile. */
-int values_go_on(struct gossip_values *values, bool is_unsorted);
-int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery);
-
-/* The key that they have moved to. Its values are then shown from the first again. */
-const char *values_rewind(struct gossip_values *values);
-
 #endif

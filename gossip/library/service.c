@@ -25,6 +25,8 @@ enum {
     RECEIVED_AT_ONCE = 64,
     /* Batches in one gossip_run(), so that it returns even in a flood of datagrams. */
     BATCHES_AT_ONCE = 16,
+    /* No further batch follows so many events of peers, since clients wait during a catch-up. */
+    DELIVERED_AT_ONCE = 1024,
     NO_MEMORY_MAX = 3,
     RETRY_MS = 1000,
     RETRY_DISK_MAX_MS = 4000,
@@ -787,8 +789,14 @@ int service_survive(struct gossip *gossip, int error)
     return error;
 }
 
+static uint64_t count_delivered(const struct gossip *gossip)
+{
+    return gossip->past.delivered + gossip->saved.delivered;
+}
+
 int gossip_run(struct gossip *gossip)
 {
+    uint64_t enough = count_delivered(gossip) + DELIVERED_AT_ONCE;
     bool more = true;
     int error;
 
@@ -803,7 +811,7 @@ int gossip_run(struct gossip *gossip)
         error = try_writing(gossip);
     if (error < 0)
         return service_survive(gossip, error);
-    for (unsigned i = 0; i < BATCHES_AT_ONCE && more; i++) {
+    for (unsigned i = 0; i < BATCHES_AT_ONCE && more && count_delivered(gossip) < enough; i++) {
         error = run_batch(gossip, &more);
         floor_need(gossip->node, GOSSIP_NEED_WRITE);
         if (error >= 0)

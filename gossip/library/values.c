@@ -368,6 +368,11 @@ const char *values_rewind(struct gossip_values *values)
     return values->key;
 }
 
+size_t values_count(const struct gossip_values *values)
+{
+    return values->puts;
+}
+
 bool values_have_delete(const struct gossip_values *values)
 {
     for (size_t i = 0; i < values->siblings.count; i++) {

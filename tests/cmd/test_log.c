@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
+#include "cmd/server/node/turns.h"
 #include "transport/address.h"
 
 struct test_time {
@@ -657,6 +658,36 @@ static void test_shared_file(void **state)
     }
 }
 
+static void test_slow_turn_is_named(void **state)
+{
+    struct test_time time = make_time();
+    struct turns turns = {0};
+    struct log *log;
+    char text[256];
+    int ends[2];
+
+    (void)state;
+    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(log_open(ends[1], LOG_LOGFMT, &time.base, &log), GOSSIP_OK);
+    turns_begin(&turns, 0);
+    turns_note(&turns, "requests", 300000);
+    turns_note(&turns, "pruning", 1100000);
+    turns_note(&turns, "events", 1200000);
+    turns_end(&turns, log);
+    for (uint64_t minute = 1; minute <= 10; minute++) {
+        assert_int_equal(turns_longest_us(&turns), 1200000);
+        turns_begin(&turns, minute * 60000000);
+        turns_note(&turns, "events", minute * 60000000 + 1000000);
+        turns_end(&turns, log);
+    }
+    assert_int_equal(turns_longest_us(&turns), 1000000);
+    log_close(log);
+    close(ends[1]);
+    read_text(ends[0], text, sizeof(text));
+    close(ends[0]);
+    assert_string_equal(strstr(text, "event="), "event=slow-turn kind=pruning took_ms=1200\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +706,7 @@ int main(void)
         cmocka_unit_test(test_rate),
         cmocka_unit_test(test_lost_before_the_end),
         cmocka_unit_test(test_shared_file),
+        cmocka_unit_test(test_slow_turn_is_named),
     };
 
     signal(SIGPIPE, SIG_IGN); /* As the command does. */

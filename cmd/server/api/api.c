@@ -57,6 +57,16 @@ bool api_is_starting(const struct api *api)
     return start.state != GOSSIP_START_READY && now_ms() < api->starting_until_ms;
 }
 
+void api_count(struct api *api)
+{
+    census_use_pause(&api->census, api->options.gossip);
+}
+
+int api_count_timeout_ms(const struct api *api)
+{
+    return timeout_until(census_due_ms(&api->census));
+}
+
 bool api_stop_asked(const struct api *api)
 {
     return api->stop_asked;

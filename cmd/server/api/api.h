@@ -22,6 +22,7 @@ struct inviter;
 struct join_list;
 struct directory;
 struct route;
+struct turns;
 struct api_stream;
 struct api_lines;
 struct api_wait;
@@ -38,7 +39,8 @@ struct api_options {
      * /metrics does not show the store's calls. */
     const struct gossip_store *counted;
     const struct directory *directory; /* The node's files, for /metrics; may be NULL. */
-    bool has_not_joined; /* A stopped node that has yet to get the values of its cluster. */
+    bool has_not_joined;       /* A stopped node that has yet to get the values of its cluster. */
+    const struct turns *turns; /* For /metrics; may be NULL. */
     uint32_t payload_max;
     const struct join_list *joins; /* The nodes to join; may be NULL. */
     struct inviter *inviter;       /* NULL: requests about invitations are refused. */
@@ -200,6 +202,11 @@ void api_back_up(struct api *api);
  * again after api_prune_timeout_ms() at the latest; -1: no limit. */
 void api_prune(struct api *api);
 int api_prune_timeout_ms(const struct api *api);
+
+/* If a request has left a count of keys unfinished, api_count() goes on with it for a moment. Call
+ * it in a turn that has nothing else to do, after api_count_timeout_ms(); -1: there is no count. */
+void api_count(struct api *api);
+int api_count_timeout_ms(const struct api *api);
 
 /* Call this at the start and after each gossip_run(). It notes rates, and when events arrive. */
 void api_note_turn(struct api *api);

@@ -3,9 +3,17 @@
 #include <stdio.h>
 
 #include "cmd/base/now.h"
-#include "gossip/values.h"
+#include "gossip/base/least.h"
+#include "gossip/library/host.h"
 
-enum { SLICE_MS = 50 };
+enum {
+    SLICE_MS = 50,
+    IDLE_SLICE_MS = 2,
+    IDLE_PAUSE_MS = 2, /* A request takes several turns, and should not meet a slice in each. */
+    /* A large store that is written and scraped would be counted all the time. So after a count,
+       the node rests this many times as long. */
+    REST_FACTOR = 50,
+};
 
 static uint64_t count_changes(struct gossip *gossip)
 {
@@ -15,31 +23,46 @@ static uint64_t count_changes(struct gossip *gossip)
            (gossip_floor(gossip, &floor) == GOSSIP_OK ? floor.taken : 0);
 }
 
-/* Returns 1 if keys are left. With deletes, no call passes over a million deleted keys. */
-static int count_slice(struct census *census, struct gossip *gossip)
+/* Returns 1 if keys are left. It moves key by key, so that no call passes over a million keys
+ * without a value. */
+static int count_slice(struct census *census, struct gossip *gossip, uint64_t end_ms)
 {
     struct gossip_query query = {.size = sizeof(query),
                                  .key = "",
                                  .match = GOSSIP_MATCH_PREFIX,
                                  .with_deletes = true,
                                  .after = *census->after ? census->after : NULL};
-    struct gossip_value value = {.size = sizeof(value)};
-    uint64_t end_ms = now_ms() + SLICE_MS;
     struct gossip_values *values;
     int found = gossip_values_open(gossip, &query, &values);
 
     if (found < 0)
         return found;
-    do {
-        found = gossip_values_next(values, &value);
-        if (found <= 0 || value.index > 0)
-            continue;
-        census->so_far.keys += value.count > 0;
-        census->so_far.conflicts += value.count > 1;
-        snprintf(census->after, sizeof(census->after), "%s", value.key);
-    } while (found > 0 && now_ms() < end_ms);
+    while ((found = values_go_on(values, false)) > 0) {
+        census->so_far.keys += values_count(values) > 0;
+        census->so_far.conflicts += values_count(values) > 1;
+        if (now_ms() >= end_ms)
+            break;
+    }
+    snprintf(census->after, sizeof(census->after), "%s", values_rewind(values));
     gossip_values_close(values);
     return found;
+}
+
+static void count_for(struct census *census, struct gossip *gossip, uint64_t ms)
+{
+    switch (count_slice(census, gossip, now_ms() + ms)) {
+    case 0:
+        census->count = census->so_far;
+        census->has_count = true;
+        *census->after = '\0';
+        census->due_ms = most(census->due_ms, now_ms() + REST_FACTOR * census->idle_ms);
+        census->idle_ms = 0;
+        break;
+    case 1:
+        break;
+    default: /* An old figure would mislead. A damaged store shows in other figures. */
+        *census = (struct census){0};
+    }
 }
 
 const struct key_count *census_go_on(struct census *census, struct gossip *gossip)
@@ -52,16 +75,20 @@ const struct key_count *census_go_on(struct census *census, struct gossip *gossi
         census->delivery = gossip_last_delivery(gossip);
         census->changes = count_changes(gossip);
     }
-    switch (count_slice(census, gossip)) {
-    case 0:
-        census->count = census->so_far;
-        census->has_count = true;
-        *census->after = '\0';
-        break;
-    case 1:
-        break;
-    default: /* An old figure would mislead. A damaged store shows in other figures. */
-        *census = (struct census){0};
-    }
+    count_for(census, gossip, SLICE_MS);
     return census->has_count ? &census->count : NULL;
+}
+
+uint64_t census_due_ms(const struct census *census)
+{
+    return *census->after ? census->due_ms : UINT64_MAX;
+}
+
+void census_use_pause(struct census *census, struct gossip *gossip)
+{
+    if (census_due_ms(census) > now_ms())
+        return;
+    census->idle_ms += IDLE_SLICE_MS;
+    census->due_ms = now_ms() + IDLE_SLICE_MS + IDLE_PAUSE_MS;
+    count_for(census, gossip, IDLE_SLICE_MS);
 }

@@ -13,6 +13,7 @@
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/node/process.h"
+#include "cmd/server/node/turns.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
@@ -349,6 +350,9 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          all->room.pruned, .is_left_out = !all->has_room},
         {"gossip_members_overtaken", "Members that lack events that --store-max has pruned.",
          all->overtaken, .is_left_out = !all->has_room},
+        {"gossip_turn_longest_seconds",
+         "The longest turn of the loop in the last five to ten minutes.",
+         .value = api->options.turns ? turns_longest_us(api->options.turns) : UNKNOWN},
         {"gossip_api_watchers", "Open requests that watch or wait.",
          .value =
              api->watchers[API_OPERATOR] + api->watchers[API_WRITER] + api->watchers[API_READER]},

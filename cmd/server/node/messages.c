@@ -90,6 +90,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_SHARE_FULL] = {"share-full", LEVEL_WARN, &few,
                             BIT(SOCKET) | BIT(KIND) | BIT(COUNT) | BIT(NEXT), 0},
     [MESSAGE_GROUP_LOCKED_OUT] = {"group-locked-out", LEVEL_WARN, &all, BIT(DIR) | BIT(NEXT), 0},
+    [MESSAGE_SLOW_TURN] = {"slow-turn", LEVEL_INFO, &few, BIT(KIND) | BIT(TOOK_MS), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
     [MESSAGE_LINES_LOST] = {"lines-lost", LEVEL_WARN, &all, BIT(KIND) | BIT(COUNT), 0},
 };
@@ -108,7 +109,7 @@ static const struct field_row fields[FIELDS] = {
     [FIELD_JOIN] = {"join", false},         [FIELD_KEY] = {"key", false},
     [FIELD_BUDGET] = {"budget", false},     [FIELD_PAGE] = {"page", false},
     [FIELD_VALUE] = {"value", false},       [FIELD_FILE] = {"file", false},
-    [FIELD_SOCKET] = {"socket", false},
+    [FIELD_SOCKET] = {"socket", false},     [FIELD_TOOK_MS] = {"took_ms", true},
 };
 
 static const struct level_row levels[] = {
