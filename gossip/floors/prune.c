@@ -497,6 +497,8 @@ static const char *why_busy(const struct gossip_node *node,
         return "we take a floor";
     if (node->floor.still_ms > node->now_ms && (flags & PRUNE_IMPATIENT) == 0)
         return "a peer needs our floor";
+    if (node->reissue.search_ms > node->now_ms)
+        return "we search the store for the events of a fork";
     if (!start_is_over(&node->amnesia))
         return "the store may have been set back";
     if (is_alone_lately(node, retention->alone_ms))

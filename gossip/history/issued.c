@@ -4,7 +4,11 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 #include "gossip/values/kept.h"
+
+/* An insertion moves the hashes of one block, and a lookup searches each block. */
+enum { BLOCK = 16384 };
 
 uint64_t issued_weight(const struct frame *frame)
 {
@@ -31,6 +35,7 @@ void issued_look_again(struct gossip_node *node)
 {
     /* The new cut may have taken back some copies, so we must search them anew. */
     node->reissue.has_issued = false;
+    node->reissue.looks++;
     node->reissue.is_cut = true;
     node->reissue.cut_ms = node->now_ms;
     node->reissue.is_due = true;
@@ -45,16 +50,15 @@ static int compare_hashes(const void *a, const void *b)
     return memcmp(a, b, LISTED_HASH_SIZE);
 }
 
-static size_t place_of(const struct issued *issued, const uint8_t *hash)
-{
-    return array_place(issued->hashes, issued->count, LISTED_HASH_SIZE, hash, compare_hashes);
-}
-
 bool issued_has(const struct issued *issued, const uint8_t *hash)
 {
-    size_t place = place_of(issued, hash);
+    for (size_t first = 0; first < issued->count; first += BLOCK) {
+        size_t count = issued->count - first < BLOCK ? issued->count - first : BLOCK;
 
-    return place < issued->count && compare_hashes(issued->hashes[place], hash) == 0;
+        if (bsearch(hash, issued->hashes + first, count, LISTED_HASH_SIZE, compare_hashes) != NULL)
+            return true;
+    }
+    return false;
 }
 
 void issued_clear(struct issued *issued)
@@ -65,26 +69,21 @@ void issued_clear(struct issued *issued)
 
 static int add(struct issued *issued, const uint8_t *hash)
 {
-    size_t place = issued->is_unsorted ? issued->count : place_of(issued, hash);
+    size_t place = issued->count - issued->count % BLOCK;
     void *hashes;
 
-    if (place < issued->count && compare_hashes(issued->hashes[place], hash) == 0)
+    if (issued_has(issued, hash))
         return GOSSIP_OK;
     hashes = array_reserve(issued->hashes, &issued->capacity, issued->count + 1, LISTED_HASH_SIZE);
     if (hashes == NULL)
         return GOSSIP_ERR_NOMEM;
     issued->hashes = hashes;
+    place += array_place(issued->hashes + place, issued->count - place, LISTED_HASH_SIZE, hash,
+                         compare_hashes);
     memmove(issued->hashes + place + 1, issued->hashes + place,
             (issued->count++ - place) * LISTED_HASH_SIZE);
     memcpy(issued->hashes[place], hash, LISTED_HASH_SIZE);
     return GOSSIP_OK;
-}
-
-static void sort(struct issued *issued)
-{
-    if (issued->count > 1)
-        qsort(issued->hashes, issued->count, LISTED_HASH_SIZE, compare_hashes);
-    issued->is_unsorted = false;
 }
 
 int issued_note_branch(struct reissue *reissue, const struct known_branch *branch)
@@ -165,67 +164,108 @@ static int note(struct gossip_node *node, struct issued *issued, struct gossip_d
     return error;
 }
 
-int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE],
-                     struct issued *issued)
+uint64_t issued_slice(const struct gossip_node *node)
+{
+    /* Without a network nobody waits for the node, and no timer would go on with the search. */
+    return node->options.transport == NULL ? UINT64_MAX : (uint64_t)2048 * WEIGHT_OF_PROOF;
+}
+
+bool issued_spend(uint64_t *left, const struct frame *frame)
+{
+    *left -= least(*left, issued_weight(frame));
+    return *left == 0;
+}
+
+uint64_t issued_version(const struct gossip_node *node)
+{
+    return node->reissue.looks + marks_version(&node->floor.marks);
+}
+
+/* Reads the kept copies and lists after *last, whose seq is 0 at first. Returns 1 if *left is
+ * spent. */
+static int read_kept(struct gossip_node *node, const uint8_t *key, struct issued *issued,
+                     struct gossip_dot *last, uint64_t *left)
 {
     struct kept_event kept = {0};
     int result = GOSSIP_OK;
 
-    issued->count = 0;
-    issued->has_list = false;
-    issued->is_unsorted = true;
-    while (node->floor.exists && result >= 0 &&
+    if (last->seq > 0)
+        place_make("", node->authors.ids[last->author], last->seq, &kept.place);
+    while (node->floor.exists && result == 0 &&
            (result = kept_next(kept_of(node), "", &kept)) > 0) {
-        struct gossip_dot dot = {authors_find(&node->authors, kept.excerpt.author),
-                                 kept.excerpt.seq};
-
-        if (dot.author == NO_AUTHOR || !frame_is_copy_or_list(&kept.excerpt.frame))
+        *last = (struct gossip_dot){authors_find(&node->authors, kept.excerpt.author),
+                                    kept.excerpt.seq};
+        if (last->author == NO_AUTHOR || !frame_is_copy_or_list(&kept.excerpt.frame))
             result = GOSSIP_ERR_DAMAGED;
-        else if (memcmp(node->authors.items[dot.author]->stored.key, key, GOSSIP_KEY_SIZE) == 0)
-            result = note(node, issued, dot, &kept.excerpt.frame);
+        else if (memcmp(node->authors.items[last->author]->stored.key, key, GOSSIP_KEY_SIZE) == 0)
+            result = note(node, issued, *last, &kept.excerpt.frame);
+        if (result >= 0)
+            result = issued_spend(left, &kept.excerpt.frame);
     }
     kept_event_clear(&kept);
-    sort(issued);
     return result;
+}
+
+int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE],
+                     struct issued *issued)
+{
+    issued->count = 0;
+    issued->has_list = false;
+    return read_kept(node, key, issued, &(struct gossip_dot){0}, &(uint64_t){UINT64_MAX});
 }
 
 static int note_stored(void *context, const struct gossip_record *record)
 {
     const struct gossip_event_record *event = &record->as.event;
     struct gossip_node *node = context;
+    struct copy_search *search = &node->reissue.copy_search;
     struct frame frame;
+    int error;
 
     if (!frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
-    return note(node, &node->reissue.issued, (struct gossip_dot){event->author, event->seq},
-                &frame);
+    error =
+        note(node, &node->reissue.issued, (struct gossip_dot){event->author, event->seq}, &frame);
+    if (error >= 0)
+        error = gossip_vclock_set(&search->read, event->author, event->seq);
+    return error < 0 ? error : issued_spend(&search->left, &frame);
 }
 
 int issued_find_own(struct gossip_node *node)
 {
     struct reissue *reissue = &node->reissue;
-    int error;
+    struct copy_search *search = &reissue->copy_search;
+    int result;
 
-    reissue->unlisted = (struct unlisted){0};
-    error = issued_find_kept(node, node->identity->key, &reissue->issued);
-    reissue->issued.is_unsorted = true;
-    for (uint32_t i = 0; i < node->authors.count && error >= 0; i++) {
+    if (!search->is_open || search->version != issued_version(node)) {
+        gossip_vclock_clear(&search->read);
+        *search = (struct copy_search){.version = issued_version(node)};
+        reissue->unlisted = (struct unlisted){0};
+        issued_clear(&reissue->issued);
+    }
+    /* The search must be faster than the node's own writers, or it would never end. */
+    search->left =
+        most(issued_slice(node),
+             2 * (node->batch.record_bytes + (uint64_t)node->batch.event_count * WEIGHT_OF_PROOF));
+    result = read_kept(node, node->identity->key, &reissue->issued, &search->kept, &search->left);
+    /* Each slice looks at all own authors, since any of them may have got events meanwhile. */
+    for (uint32_t i = 0; i < node->authors.count && result == 0; i++) {
         const struct author *author = node->authors.items[i];
 
         if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
-            error = events_read(&node->contexts, i, 1,
-                                author->diverged != 0 ? author->diverged - 1 : author_have(author),
-                                note_stored, node);
+            result = events_read(&node->contexts, i, gossip_vclock_get(&search->read, i) + 1,
+                                 author->diverged != 0 ? author->diverged - 1 : author_have(author),
+                                 note_stored, node);
     }
-    sort(&reissue->issued);
-    reissue->has_issued = error >= 0;
-    return error;
+    search->is_open = result > 0;
+    reissue->has_issued = result == 0;
+    return result;
 }
 
 int issued_note(struct gossip_node *node, struct gossip_dot dot, const struct frame *frame)
 {
-    /* Only our own events matter. Before issued_find_own() has run there is nothing to update, and
-     * it will find this event itself. */
+    /* Only our own events matter. Before issued_find_own() has ended there is nothing to update,
+     * and it will find this event itself. */
     if (!node->reissue.has_issued || memcmp(node->authors.items[dot.author]->stored.key,
                                             node->identity->key, GOSSIP_KEY_SIZE) != 0)
         return GOSSIP_OK;

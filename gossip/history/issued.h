@@ -29,7 +29,16 @@ int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE
 bool issued_has(const struct issued *issued, const uint8_t *hash);
 void issued_clear(struct issued *issued);
 
-/* Finds all that this node has written again, for node->reissue. DAMAGED, IO, NOMEM. */
+/* The store is searched in slices, so that clients are served meanwhile. issued_slice() is the
+ * weight of the events that one slice reads. issued_spend() subtracts an event, and returns whether
+ * nothing is left. A search must begin anew if issued_version() changes, as by a cut or by pruning.
+ */
+uint64_t issued_slice(const struct gossip_node *node);
+bool issued_spend(uint64_t *left, const struct frame *frame);
+uint64_t issued_version(const struct gossip_node *node);
+
+/* Finds all that this node has written again, for node->reissue. Returns 1 if it must be called
+ * again. DAMAGED, IO, NOMEM. */
 int issued_find_own(struct gossip_node *node);
 
 /* Call this for each delivered event. It notes own copies and lists. NOMEM. */

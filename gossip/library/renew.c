@@ -187,7 +187,7 @@ int renew_check_node(const struct gossip *gossip)
     if (cuts_key_is_evicted(node, node->identity->key))
         return GOSSIP_OK; /* The key is evicted already, so giving it up can lose no more events. */
     if (!epoch_may_write(node) || epoch_is_due(node) || node->amnesia.yielded_before ||
-        node->reissue.waiting_count > 0)
+        node->reissue.waiting_count > 0 || node->reissue.search_ms != 0)
         return GOSSIP_ERR_SET_BACK;
     for (size_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];

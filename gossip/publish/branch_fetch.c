@@ -346,6 +346,8 @@ int reissue_take_run(struct gossip_node *node, uint32_t number, const struct run
     int error;
 
     *ret_verdict = GOSSIP_DATAGRAM_DUPLICATE;
+    if (node->reissue.search_ms != 0)
+        return GOSSIP_OK; /* We do not know all our copies yet, and ask again afterwards. */
     if (run->first != chain.seq + 1 || memcmp(run->previous, chain.hash, GOSSIP_HASH_SIZE) != 0)
         return GOSSIP_OK; /* Out of order: we ask for it again. */
     error = walk_run(node, &owner, run, NULL, &chain, &is_run);
@@ -409,4 +411,5 @@ void branch_fetches_repeat(struct reissue *reissue)
 {
     for (size_t i = 0; i < reissue->fetch_count; i++)
         reissue->fetches[i].cut = 0;
+    reissue->seeks = true;
 }

@@ -11,6 +11,9 @@
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
+/* Ancestors are sorted in blocks, so that no turn sorts a whole branch. */
+enum { BLOCK = 16384 };
+
 /* An entry of a context. Its author may be unknown here. */
 struct mention {
     uint8_t id[GOSSIP_ID_SIZE];
@@ -35,7 +38,7 @@ struct lineage {
     struct ancestor *ancestors;
     size_t count;
     size_t capacity;
-    bool is_sorted; /* The ancestors ascend by original. */
+    bool is_sorted; /* The last block of ancestors ascends by original, as all earlier ones do. */
     bool is_pruned;
 };
 
@@ -137,6 +140,22 @@ void lineage_release(struct lineage *lineage)
     free(lineage);
 }
 
+static int by_original(const void *a, const void *b)
+{
+    return memcmp(((const struct ancestor *)a)->original, ((const struct ancestor *)b)->original,
+                  BESIDE_HASH_SIZE);
+}
+
+static void sort_last_block(struct lineage *lineage)
+{
+    size_t first = (lineage->count - 1) / BLOCK * BLOCK;
+
+    if (!lineage->is_sorted && lineage->count > 0)
+        qsort(lineage->ancestors + first, lineage->count - first, sizeof(struct ancestor),
+              by_original);
+    lineage->is_sorted = true;
+}
+
 static int add_ancestor(struct lineage *lineage, const uint8_t *hash, const struct frame *frame)
 {
     struct ancestor *ancestors = array_reserve(lineage->ancestors, &lineage->capacity,
@@ -147,8 +166,10 @@ static int add_ancestor(struct lineage *lineage, const uint8_t *hash, const stru
         return GOSSIP_ERR_NOMEM;
     memcpy(ancestor.original, issued_original(frame, hash), BESIDE_HASH_SIZE);
     memcpy(ancestor.hash, hash, BESIDE_HASH_SIZE);
-    ancestors[lineage->count++] = ancestor;
     lineage->ancestors = ancestors;
+    if (lineage->count % BLOCK == 0)
+        sort_last_block(lineage);
+    ancestors[lineage->count++] = ancestor;
     lineage->is_sorted = false;
     return GOSSIP_OK;
 }
@@ -161,6 +182,19 @@ void lineage_set_pruned(struct lineage *lineage, bool is_pruned)
 bool lineage_is_forgotten(const struct lineage *lineage)
 {
     return lineage->origin != BRANCH_STORED;
+}
+
+bool lineage_has_originals(const struct lineage *lineage)
+{
+    return lineage->references > 1;
+}
+
+int lineage_foresee(struct gossip_node *node, const struct lineage *lineage, uint64_t seq)
+{
+    struct known_branch branch = lineage->branch;
+
+    branch.last = seq;
+    return issued_note_branch(&node->reissue, &branch);
 }
 
 int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
@@ -265,19 +299,12 @@ bool keyed_original_lacks_past(const struct gossip_node *node,
     return false;
 }
 
-static int by_original(const void *a, const void *b)
-{
-    return memcmp(((const struct ancestor *)a)->original, ((const struct ancestor *)b)->original,
-                  BESIDE_HASH_SIZE);
-}
-
 /* If the original had seen event, returns its hash. If event is a copy of an earlier event of the
  * branch, returns the hash of that one. Else NULL. */
 static const uint8_t *known_as(const struct keyed_original *original,
                                const struct keyed_event *event)
 {
     const struct lineage *lineage = original->lineage;
-    const struct ancestor *ancestor;
     struct ancestor sought;
 
     for (size_t i = 0; i < original->context_count; i++) {
@@ -286,8 +313,15 @@ static const uint8_t *known_as(const struct keyed_original *original,
             return event->hash;
     }
     memcpy(sought.original, event->original, BESIDE_HASH_SIZE);
-    ancestor = bsearch(&sought, lineage->ancestors, lineage->count, sizeof(sought), by_original);
-    return ancestor != NULL && ancestor->place < original->place ? ancestor->hash : NULL;
+    for (size_t first = 0; first < original->place; first += BLOCK) {
+        size_t count = lineage->count - first < BLOCK ? lineage->count - first : BLOCK;
+        const struct ancestor *ancestor =
+            bsearch(&sought, lineage->ancestors + first, count, sizeof(sought), by_original);
+
+        if (ancestor != NULL && ancestor->place < original->place)
+            return ancestor->hash;
+    }
+    return NULL;
 }
 
 static enum knowledge known_by_original(void *context, const struct keyed_event *event)
@@ -377,9 +411,7 @@ int keyed_original_judge(struct gossip_node *node, struct keyed_original *origin
             siblings_find_over(node, original->key, dot, original->hash, has_replaced, lineage);
     if (result != 0)
         return result < 0 ? result : GOSSIP_REISSUED_REPLACED;
-    if (!lineage->is_sorted)
-        qsort(lineage->ancestors, lineage->count, sizeof(*lineage->ancestors), by_original);
-    lineage->is_sorted = true;
+    sort_last_block(lineage);
     result =
         siblings_beside(node, original->key, &node->have, known_by_original, original, ret_beside);
     if (result >= 0 && result != BESIDE_TOO_MANY && node->floor.stage == FLOOR_TURNING)

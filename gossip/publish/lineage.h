@@ -42,6 +42,12 @@ bool lineage_is_forgotten(const struct lineage *lineage);
 
 uint32_t lineage_author(const struct lineage *lineage);
 
+/* Whether any keyed original uses a lineage that its maker has not released. */
+bool lineage_has_originals(const struct lineage *lineage);
+
+/* Notes that a stored branch reaches seq, without advancing to there. NOMEM. */
+int lineage_foresee(struct gossip_node *node, const struct lineage *lineage, uint64_t seq);
+
 /* Call this for each event of the branch, in order. NOMEM. */
 int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
                     const uint8_t hash[GOSSIP_HASH_SIZE], const struct frame *frame);

@@ -11,11 +11,13 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
+#include "gossip/publish/stored_branches.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/kept.h"
 
 enum {
     WRITTEN_AT_ONCE = 64,
+    SEARCH_PATIENCE_MS = 1000,
     /* A list follows copies of this weight. Below the floor, it takes about a hundredth of that. */
     LIST_WEIGHT = LISTED_COPIES_MAX * WEIGHT_OF_PROOF,
     /* Wait at most this long for living peers to show what they hold. */
@@ -32,6 +34,8 @@ void reissue_clear(struct reissue *reissue)
     for (size_t i = 0; i < reissue->fetch_count; i++)
         lineage_release(reissue->fetches[i].lineage);
     free(reissue->waiting);
+    gossip_vclock_clear(&reissue->copy_search.read);
+    stored_branches_end(reissue);
     issued_clear(&reissue->issued);
     free(reissue->fetches);
     free(reissue->branches);
@@ -213,8 +217,8 @@ static int write_list(struct gossip_node *node, uint64_t weight)
     return error;
 }
 
-/* All waiting events are written. If there was no room for more, searches again from the start,
- * here and at peers, and skips what is written by now. */
+/* All waiting events are written. If there was no room for more, searches again, here and at peers,
+ * and skips what is written by now. */
 static void begin_anew(struct reissue *reissue)
 {
     reissue->learn_ms = 0;
@@ -223,8 +227,7 @@ static void begin_anew(struct reissue *reissue)
         return;
     reissue->is_full = false;
     reissue->is_due = true;
-    reissue->seeks = true;
-    branch_fetches_repeat(reissue);
+    reissue->owes_fetches = true;
 }
 
 static int write_waiting(struct gossip_node *node)
@@ -270,12 +273,31 @@ static bool may_write(const struct gossip_node *node)
 
 static bool has_work(const struct reissue *reissue)
 {
-    return reissue->is_due || reissue->fetching > 0 || reissue->waiting_count > 0;
+    return reissue->is_due || reissue->search_ms != 0 || reissue->fetching > 0 ||
+           reissue->waiting_count > 0;
 }
 
 bool reissue_rests(const struct reissue *reissue)
 {
     return reissue->has_issued && !has_work(reissue);
+}
+
+/* Searches the store for copies, and then for originals. Returns 1 if more slices follow. */
+static int search(struct gossip_node *node)
+{
+    struct reissue *reissue = &node->reissue;
+    int more = reissue->has_issued ? 0 : issued_find_own(node);
+
+    if (more == 0 && reissue->is_due) {
+        more = stored_branches_search(node);
+        reissue->is_due = more != 0;
+    }
+    reissue->search_ms = more > 0 ? node->now_ms + SEARCH_PATIENCE_MS : 0;
+    if (more == 0 && reissue->owes_fetches && !stored_branches_have_rest(reissue)) {
+        reissue->owes_fetches = false;
+        branch_fetches_repeat(reissue);
+    }
+    return more;
 }
 
 int reissue_time(struct gossip_node *node)
@@ -293,15 +315,13 @@ int reissue_time(struct gossip_node *node)
     if (reissue->waiting_count == 0 && reissue->fetching == 0 && !has_forked(node)) {
         reissue->is_due = false;
         reissue->seeks = false;
+        reissue->search_ms = 0;
         return GOSSIP_OK;
     }
-    if (!reissue->has_issued)
-        error = issued_find_own(node);
-    if (error >= 0 && reissue->is_due) {
-        reissue->is_due = false;
-        error = originals_find_stored(node);
-    }
-    if (error >= 0 && reissue->seeks)
+    error = search(node);
+    if (error != 0)
+        return error < 0 ? error : GOSSIP_OK;
+    if (reissue->seeks)
         error = branch_fetches_begin(node);
     if (error >= 0)
         error = branch_fetches_go_on(node);
@@ -323,7 +343,7 @@ uint64_t reissue_deadline(const struct gossip_node *node)
 
     if ((!has_work(reissue) && reissue->seek_ms == 0) || !may_write(node))
         return UINT64_MAX;
-    if (reissue->is_due)
+    if (reissue->is_due || reissue->search_ms != 0)
         return node->now_ms;
     if (reissue->seek_ms != 0)
         deadline = reissue->seek_ms;

@@ -14,8 +14,8 @@
  *               and join two seals of the author into a proof (sync/forks.c).
  *   Cut         The proof spreads. At each member, the author's events from that dot on no longer
  *               count, but stay stored (members/cuts.c).
- *   Fetching    The owner collects these "originals" from its own store (originals.c), from peers
- *               (branch_fetch.c), and from what peers have kept of a pruned branch
+ *   Fetching    The owner collects these "originals" from its own store (stored_branches.c), from
+ *               peers (branch_fetch.c), and from what peers have kept of a pruned branch
  *               (sync/pruned_branch.c). fetching is above 0, or pages_ms is in the future.
  *   Learning    The lost store may have mended the fork already. So the owner waits until its peers
  *               have shown which of its events they hold: has_learnt().
@@ -55,6 +55,7 @@ enum {
     REISSUE_FETCHES_MAX = 16,    /* Branches that are fetched at the same time. */
 };
 
+struct branch_search;
 struct keyed_original;
 struct lineage;
 
@@ -120,6 +121,15 @@ struct unlisted {
     uint64_t weight;
 };
 
+/* How far issued_find_own() has read. */
+struct copy_search {
+    bool is_open;
+    uint64_t version;
+    uint64_t left;          /* Of the present slice. */
+    struct gossip_dot kept; /* The last kept event. */
+    struct gossip_vclock read;
+};
+
 /* The counts and sums fit their lists, and the lists are in the order that they say. */
 struct reissue {
     bool is_cut;         /* An own author has a cut, or has diverged. */
@@ -129,10 +139,18 @@ struct reissue {
     bool has_issued;     /* The next two are complete. */
     struct issued issued;
     struct unlisted unlisted;
+    uint64_t looks; /* How often a cut has outdated the searches. */
+    struct copy_search copy_search;
+    struct branch_search *branch_search; /* stored_branches.c; NULL: there is none. */
+    /* While a search needs more slices: until when pruning waits for the next one. Else 0. */
+    uint64_t search_ms;
+    bool owes_fetches; /* Peers' branches found no room. They are fetched after the stored one. */
     struct original *waiting; /* Ascending by (hlc, hash). */
     size_t waiting_count;
     size_t waiting_capacity;
     size_t waiting_bytes;
+    bool has_waiting_copy;  /* One of them may be a copy, which has a later stamp than its original.
+                             */
     bool has_forgotten_put; /* One of them is a put that this store had lost. */
     uint64_t pages_ms;      /* Until then copies wait for more pages of a pruned branch; else 0. */
     bool has_diverged;      /* Some author has: a floor waits for its copies. */

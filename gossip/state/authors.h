@@ -35,11 +35,10 @@ struct base {
 
 /* The hashes of originals that were written again. All zero: none. */
 struct issued {
-    uint8_t (*hashes)[LISTED_HASH_SIZE];
+    uint8_t (*hashes)[LISTED_HASH_SIZE]; /* In blocks, each of which is sorted. */
     size_t count;
     size_t capacity;
     bool has_list;
-    bool is_unsorted; /* Only while it is filled. */
 };
 
 /* How far the stored events behind an author's fork have copies below the floor: spent.c. */

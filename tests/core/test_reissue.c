@@ -14,8 +14,12 @@
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
 #include "gossip/publish/seen.h"
+#include "gossip/publish/stored_branches.h"
 #include "gossip/renewal.h"
 #include "gossip/sync/greet.h"
+#include "gossip/floors/prune.h"
+#include "gossip/values/siblings.h"
+#include "tests/core/counted_reads.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_branches.h"
 
@@ -27,7 +31,7 @@ GUARD(events_of_all_branches_wait_in_the_order_of_their_stamps)
     OK(branch_chain(n1, n1->self, 1, &chain));
     put(n1, "a");
     prove_fork(n1, n1, 2);
-    OK(originals_find_stored(n1));
+    OK(stored_branches_search(n1));
     OK(branch_fetches_begin(n1));
     assert_true(reissue_receive(n1, 0, n1->self, 3));
     assert_false(reissue_receive(n1, 1, author_of(n1, n2)->stored.number, 3));
@@ -62,7 +66,7 @@ GUARD(own_value_behind_a_cut_that_came_with_a_floor_is_written_again)
 
     put(n1, NULL);
     prove_fork(n1, n1, 3);
-    OK(originals_find_stored(n1));
+    OK(stored_branches_search(n1));
     assert_int_equal(n1->reissue.waiting_count, 2);
     assert_true(n1->reissue.has_forgotten_put);
 }
@@ -107,7 +111,7 @@ GUARD(only_own_copies_that_count_stand_for_an_original)
         assert_int_equal(issued_has(&n1->reissue.issued, original), why == OWN);
 
         /* The copy of a copy names the first original. */
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
         assert_int_equal(n1->reissue.waiting_count, i == BEHIND_A_CUT);
         if (i == BEHIND_A_CUT)
             assert_memory_equal(n1->reissue.waiting[0].hash, original, GOSSIP_HASH_SIZE);
@@ -227,7 +231,7 @@ GUARD(forgotten_put_stays_in_doubt)
         put(n2, "a");
         carry(n2, n1, MESSAGE_PART);
         prove_fork(n1, n1, 2);
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
         assert_false(n1->reissue.has_forgotten_put);
         originals_forget(n1);
         OK(branch_fetches_begin(n1));
@@ -279,7 +283,7 @@ GUARD(stored_put_is_replaced_only_by_an_own_write)
         n1->self = forked;
         prove_fork(n1, n1, 2);
         n1->self = self;
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
 
         /* Even if no other branch can be meant. */
         n1->reissue.branches[0].first_hash[0] ^= 1;
@@ -305,7 +309,7 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     prove_fork(n1, n2, 2);
     prove_fork(n1, n1, 3);
     for (size_t i = 0; i < 2; i++) {
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
         assert_int_equal(n1->reissue.waiting_count, 3);
     }
     assert_int_equal(n1->reissue.waiting[0].ttl_ms, 5);
@@ -319,23 +323,23 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     /* Once one event has found no room, no later one overtakes it. */
     originals_forget(n1);
     n1->reissue.is_full = true;
-    OK(originals_find_stored(n1));
+    OK(stored_branches_search(n1));
     assert_int_equal(n1->reissue.waiting_count, 0);
     originals_forget(n1);
     n1->reissue.waiting_bytes = REISSUE_BYTES_MAX - 1;
-    OK(originals_find_stored(n1));
+    OK(stored_branches_search(n1));
     assert_int_equal(n1->reissue.waiting_count, 0);
     assert_true(n1->reissue.is_full);
     originals_forget(n1);
 
-    OK(originals_find_stored(n1));
+    OK(stored_branches_search(n1));
     peer_of(n1, n2)->shown = SHOWN_OWN;
     OK(reissue_time(n1));
     assert_int_equal(n1->stats.reissued, 3);
     assert_true(n1->deliveries.last_ttl > n1->delivery - 3);
     assert_int_equal(n1->reissue.waiting_bytes, 0);
     OK(issued_find_own(n1));
-    OK(originals_find_stored(n1));
+    OK(stored_branches_search(n1));
     assert_int_equal(n1->reissue.waiting_count, 0);
 
     /* A copy in a branch that is given up is no copy any more. */
@@ -457,6 +461,76 @@ GUARD(copy_takes_the_id_only_of_a_former_key)
     }
 }
 
+/* Runs n1 until the repair rests. n2 has no branch. Returns the most events that one turn read. */
+static uint64_t mend(uint32_t author)
+{
+    uint64_t most = 0;
+
+    for (unsigned turns = 0; !reissue_rests(&n1->reissue); turns++) {
+        uint64_t before = events_shown;
+
+        assert_in_range(turns, 0, 1000);
+        reissue_receive(n1, 0, author, 0);
+        peer_of(n1, n2)->shown = SHOWN_ALL;
+        commit(n1);
+        lose_mail();
+        most = events_shown - before > most ? events_shown - before : most;
+    }
+    return most;
+}
+
+GUARD(long_branch_is_mended_in_short_turns_at_linear_cost)
+{
+    enum { COUNT = 5 * REISSUES_MAX };
+    struct gossip_pruned pruned = {0};
+    struct siblings siblings = {0};
+    uint32_t author;
+
+    halt(2);
+    author = n1->self;
+    put_many(n1, "k", COUNT - 100, COUNT, 1);
+    prove_fork(n1, n1, 2);
+    count_reads(n1);
+    assert_in_range(mend(author), 1, 4500);
+    assert_in_range(events_shown, COUNT, 4 * COUNT);
+    assert_int_equal(n1->stats.reissued, COUNT);
+    /* The last copies replace the first ones, as their originals did. */
+    OK(siblings_find(n1, "k7", &n1->have, &siblings));
+    assert_int_equal(siblings.count, 1);
+    assert_true(siblings.events[0].dot.seq > COUNT - 100);
+    siblings_clear(&siblings);
+
+    /* A start searches again. Pruning would move copies past that search, so it waits. */
+    issued_look_again(n1);
+    commit(n1);
+    OK(prune_slice(n1, &(struct gossip_retention){0}, 0, n1->wall_ms, &pruned));
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_BUSY);
+    assert_in_range(mend(author), 1, 4500);
+    assert_int_equal(n1->stats.reissued, COUNT);
+}
+
+GUARD(lower_cut_during_a_search_loses_and_doubles_nothing)
+{
+    enum { COUNT = REISSUES_MAX + 500 };
+
+    /* In the middle of the first search, and behind its bookmark. */
+    for (int is_late = 0; is_case(is_late, 2); is_late++) {
+        uint32_t author;
+
+        halt(2);
+        author = n1->self;
+        put_many(n1, "k", COUNT, COUNT, 1);
+        prove_fork(n1, n1, 100);
+        OK(issued_find_own(n1));
+        while (stored_branches_search(n1) == 1 && is_late)
+            continue;
+        assert_int_equal(stored_branches_have_rest(&n1->reissue), is_late);
+        prove_fork(n1, n1, 2);
+        mend(author);
+        assert_int_equal(n1->stats.reissued, COUNT);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -474,6 +548,8 @@ int main(void)
         GUARD_TEST(set_back_node_keeps_its_key_until_it_has_caught_up),
         GUARD_TEST(held_events_go_when_their_source_is_absent),
         GUARD_TEST(copy_takes_the_id_only_of_a_former_key),
+        GUARD_TEST(long_branch_is_mended_in_short_turns_at_linear_cost),
+        GUARD_TEST(lower_cut_during_a_search_loses_and_doubles_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,6 +9,7 @@
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
 #include "gossip/publish/seen.h"
+#include "gossip/publish/stored_branches.h"
 #include "gossip/renewal.h"
 #include "gossip/values/siblings.h"
 #include "tests/core/halted.h"
@@ -88,7 +89,7 @@ GUARD(nothing_is_replaced_for_lack_of_room_to_name_it)
         expiry.expires = (struct gossip_dot){n1->self, 2};
         assert_int_equal(try_publish(n1, &expiry, 0), is_over ? GOSSIP_ERR_STALE : GOSSIP_OK);
         prove_fork(n1, n1, 2);
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
         assert_int_equal(keyed_original_judge(n1, n1->reissue.waiting[0].keyed, &beside),
                          is_over ? GOSSIP_REISSUED_KEYLESS : GOSSIP_REISSUED_WHOLE);
     }

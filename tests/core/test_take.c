@@ -13,6 +13,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/publish/lineage.h"
 #include "gossip/publish/originals.h"
+#include "gossip/publish/stored_branches.h"
 #include "gossip/sync/pages.h"
 #include "gossip/sync/serve.h"
 #include "gossip/values/key_index.h"
@@ -204,7 +205,7 @@ GUARD(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have)
         assert_int_equal(n1->reissue.has_issued, own->diverged == 0);
 
         OK(issued_find_own(n1));
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
         assert_int_equal(n1->reissue.waiting_count, own->diverged == 0 ? 0 : 7 - own->diverged);
         n1->reissue.is_due = false;
         diverged_forget(n1);
@@ -309,7 +310,7 @@ GUARD(copy_that_cannot_spare_the_other_branch_has_no_key)
         }
         take_end(n1, take);
         work(take);
-        OK(originals_find_stored(n1));
+        OK(stored_branches_search(n1));
         assert_int_equal(keyed_original_judge(
                              n1, n1->reissue.waiting[n1->reissue.waiting_count - 1].keyed, &beside),
                          is_over ? GOSSIP_REISSUED_KEYLESS : GOSSIP_REISSUED_WHOLE);
