@@ -39,6 +39,9 @@ enum gossip_retention_flag {
     /* For a program that prunes all the time: an event also stays for keep_ms after it has arrived
      * here, and a jump of the wall clock halts pruning for up to an hour. */
     GOSSIP_KEEP_AFTER_ARRIVAL = 1,
+    /* You call again within a second while the result is GOSSIP_KEPT_FOR_NOW. If many puts replace
+       each other, pruning then writes far less: many calls remove no event, and one removes all. */
+    GOSSIP_PRUNE_STEADILY = 2,
 };
 
 /* Why the oldest event that is left stays. All later ones stay with it. */

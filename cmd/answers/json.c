@@ -316,6 +316,8 @@ static void put_pruning(struct text *text, const char *field, const struct subje
 void json_pruned(const struct subject *subject, const struct shown_pruning *pruning,
                  struct text *ret_text)
 {
+    struct gossip_room room;
+
     json_open(ret_text, NULL);
     json_put_number(ret_text, "pruned", pruning->events);
     json_put_number(ret_text, "bytes", pruning->bytes);
@@ -323,6 +325,10 @@ void json_pruned(const struct subject *subject, const struct shown_pruning *prun
     json_put_string(ret_text, "why", kept_word(pruning->kept));
     put_holders(ret_text, "waits_for", subject);
     put_floor(ret_text, "floor", subject);
+    if (subject_room(subject, &room)) {
+        json_put_number(ret_text, "used_before", pruning->used_before);
+        json_put_number(ret_text, "used", room.used);
+    }
     json_close(ret_text);
 }
 

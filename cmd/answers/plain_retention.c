@@ -278,6 +278,25 @@ void plain_retention(const struct subject *subject, struct text *ret_text)
     add_holders(subject, ret_text);
 }
 
+static void add_change_of_size(const struct subject *subject, uint64_t before, struct text *text)
+{
+    struct gossip_room room;
+
+    if (!subject_room(subject, &room))
+        return;
+    colour_add_label(text, subject->colour, "store");
+    if (room.used == before)
+        text_print(text, "%s used, as before\n", units_write_size(before).text);
+    else if (room.used < before)
+        text_print(text, "%s used, %s less than before\n", units_write_size(room.used).text,
+                   units_write_size(before - room.used).text);
+    else
+        text_print(
+            text,
+            "%s used, grown by %s: a value that stays takes more room once its event is pruned\n",
+            units_write_size(room.used).text, units_write_size(room.used - before).text);
+}
+
 void plain_pruned(const struct subject *subject, const struct shown_pruning *pruning,
                   struct text *ret_text)
 {
@@ -301,4 +320,6 @@ void plain_pruned(const struct subject *subject, const struct shown_pruning *pru
     if (pruning->kept == GOSSIP_KEPT_MEMBER)
         add_holders(subject, ret_text);
     add_floor(subject, ret_text);
+    if (pruning->events > 0)
+        add_change_of_size(subject, pruning->used_before, ret_text);
 }

@@ -28,6 +28,7 @@ struct shown_pruning {
     struct gossip_retention rules;
     uint64_t events;
     uint64_t bytes;
+    uint64_t used_before;  /* Of a request: gossip_room.used when it began. */
     enum gossip_kept kept; /* After the last slice. */
     int error;             /* Of the last slice. */
 };

@@ -82,9 +82,11 @@ const struct command command_prune = {
         "Removes the oldest events from this node, and prints what stays and why. Values stay,\n"
         "and so do events that a member or a connected reader still needs. You cannot undo\n"
         "this. Needs a running node, which goes on with its other work.\n",
-    .notes = "The node then gives the free room back to the file system. `gossip node --keep`\n"
-             "prunes all the time.\n",
-    .json = "one object: pruned, bytes, kept, why, waits_for, floor",
+    .notes =
+        "The last line says how the store's size has changed. It can grow if most events are\n"
+        "present values. The node gives free room back to the file system. `gossip node --keep`\n"
+        "prunes all the time.\n",
+    .json = "one object: pruned, bytes, kept, why, waits_for, floor, used_before, used",
     .options = options,
     .examples = "  gossip prune --dir n1 --older-than 30d\n"
                 "  gossip prune --dir n1 --keep 10GB\n",

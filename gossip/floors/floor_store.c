@@ -385,7 +385,9 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
 {
     int error = GOSSIP_OK;
 
-    stretches_forget(node); /* Cached stretches may name events that are now pruned. */
+    if (commit->removal_count == 0)
+        node->floor.swept = 0; /* It has left its events to floor_sweep(). */
+    stretches_forget(node);    /* Cached stretches may name events that are now pruned. */
     for (size_t i = 0; i < commit->records.record_count && error >= 0; i++) {
         const struct gossip_record *record = &commit->records.records[i];
         struct author *author;
@@ -474,6 +476,7 @@ int floor_sweep(struct gossip_node *node)
     int result;
 
     floor_commit_begin(node, (struct kept){spare.table, 1 - spare.side, spare.references}, &commit);
+    node->floor.sweeps++;
     result = sweep_events(node, &commit, &swept);
     if (result == 0 && floor_is_patched(&node->floor))
         result = kept_apply_patch(&commit.changes);

@@ -1,5 +1,6 @@
 #include "gossip/floors/prune.h"
 
+#include "gossip/floors/leap.h"
 #include "gossip/floors/raise.h"
 #include "gossip/floors/spent.h"
 #include "gossip/history/coverage.h"
@@ -15,6 +16,7 @@ enum {
     SLICE_EVENTS = 512,
     SLICE_BYTES = 262144,
     MEASURED_BYTES = 524288,
+    PLANNED_SLICES = 8, /* To plan a leap only reads, so one call looks at so many slices. */
 
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
     /* SQLite's layout: the size of a page, the room for rows in it, and the least part of an
@@ -473,6 +475,141 @@ static int run(struct slice *slice)
     return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_KEPT_UNSEALED : error;
 }
 
+/* Replaces the slice's events by up to count that follow a delivery. Returns 1 if there are more.
+ */
+static int read_events(struct slice *slice, uint64_t after, size_t count)
+{
+    batch_clear(&slice->events);
+    slice->events = (struct batch){0};
+    slice->events_max = count;
+    return events_follow(&slice->node->contexts, after, copy_event, slice);
+}
+
+/* Returns 1 if an event may go after earlier ones of so many bytes have gone; else 0. */
+static int may_go(struct slice *slice, const struct gossip_event_record *event, uint64_t gone,
+                  struct frame *ret_frame)
+{
+    uint64_t bytes = slice->node->floor.marks.bytes;
+    int kept;
+
+    if (!frame_read(event->body, event->body_size, ret_frame))
+        return GOSSIP_ERR_DAMAGED;
+    slice->raise.commit.marks.bytes = bytes > gone ? bytes - gone : 0;
+    kept = judge(slice, event, ret_frame);
+    return kept < 0 ? kept : kept == GOSSIP_KEPT_NOTHING;
+}
+
+static int plan_leap(struct slice *slice, struct leap *leap)
+{
+    int result = 1;
+
+    for (unsigned i = 0; i < PLANNED_SLICES && result > 0; i++) {
+        result = read_events(slice, leap->last, SLICE_EVENTS);
+        if (result >= 0)
+            result = slice->events.record_count > 0;
+        for (size_t j = 0; j < slice->events.record_count && result > 0; j++) {
+            const struct gossip_event_record *event = &slice->events.records[j].as.event;
+            struct frame frame;
+
+            result = may_go(slice, event, leap->bytes, &frame);
+            if (result > 0)
+                result = leap_add(slice->node, event, &frame, room_of(event));
+        }
+    }
+    return result == 0 && !leap_close(leap, raise_values_max(&slice->raise)) ? GOSSIP_ERR_NOT_FOUND
+                                                                             : result;
+}
+
+/* Readers, members or the rules may have changed since the leap was planned, so we ask again. */
+static int land_leap(struct slice *slice, const struct leap *leap)
+{
+    const struct gossip_event_record *last;
+    struct gossip_node *node = slice->node;
+    struct frame frame;
+    int result = read_events(slice, leap->last - 1, 1);
+
+    if (result < 0 || slice->events.record_count == 0)
+        return result < 0 ? result : GOSSIP_ERR_DAMAGED;
+    last = &slice->events.records[0].as.event;
+    result = may_go(slice, last, leap->bytes - room_of(last), &frame);
+    for (size_t i = 0; i < leap->target.count && result > 0; i++) {
+        struct gossip_dot dot = {leap->target.authors[i], leap->target.counters[i]};
+
+        if (dot.seq > node->authors.items[dot.author]->stored.floor)
+            result = may_take(slice, dot, false);
+    }
+    if (result <= 0)
+        return result < 0 ? result : GOSSIP_ERR_NOT_FOUND;
+    result = leap_land(node, has_overtaken(node));
+    if (result < 0)
+        return result;
+    slice->pruned->events = leap->events;
+    slice->pruned->bytes = leap->bytes;
+    leap_end(node);
+    return GOSSIP_OK;
+}
+
+static int step_leap(struct slice *slice, struct leap *leap)
+{
+    size_t values_max = raise_values_max(&slice->raise);
+    int error;
+
+    if (leap->stage == LEAP_PLANNING)
+        return plan_leap(slice, leap);
+    if (leap->stage == LEAP_READY)
+        return land_leap(slice, leap);
+    error = key_index_prepare(slice->node);
+    if (error < 0)
+        return error;
+    if (leap->stage == LEAP_COPYING)
+        return leap_copy(slice->node, values_max);
+    error = read_events(slice, leap->gathered, SLICE_EVENTS);
+    return error < 0 ? error : leap_gather(slice->node, &slice->events, values_max);
+}
+
+/* If a leap lacks room, a seal or the index, ordinary slices do its work and report what hinders
+ * them. */
+static int run_leap(struct slice *slice)
+{
+    int error = step_leap(slice, slice->node->floor.leap);
+
+    if (error < 0)
+        leap_end(slice->node);
+    return error >= 0 || error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_FULL ||
+                   error == GOSSIP_ERR_INDEXING
+               ? GOSSIP_KEPT_FOR_NOW
+               : error;
+}
+
+/* Whether so many events are left that a leap over them could pay. */
+static bool may_leap(const struct slice *slice)
+{
+    const struct floor *floor = &slice->node->floor;
+
+    return slice->flags == PRUNE_LEAPING && slice->node->keys != NULL && floor->exists &&
+           !floor->marks.is_littered && floor->marks.passed >= floor->leap_from &&
+           slice->node->delivery - floor->marks.passed >
+               floor->marks.kept + 4 * raise_values_max(&slice->raise);
+}
+
+/* Does what must come before a slice. Returns 1 if that was this call's work. */
+static int tidy(struct gossip_node *node)
+{
+    int error;
+
+    /* First delete, in small steps, the events that a taken floor or a leap has left in the store.
+     * Otherwise the next slice would have to remove them all at once. */
+    if (node->floor.marks.is_littered &&
+        (node->floor.marks.taken > 0 || node->authors.cut != NULL || node->floor.leap_from > 0 ||
+         node->floor.sweeps > 0))
+        error = floor_sweep(node);
+    else if (spent_has_work(node))
+        error = spent_work(node);
+    else
+        return raise_apply_lists(node);
+    return error < 0 ? error : 1;
+}
+
 /* Whether no member is left, and the node has started or heard a stranger within ms. After a
  * restore, that stranger may be a member with another branch of our events. */
 static bool is_alone_lately(const struct gossip_node *node, uint64_t ms)
@@ -522,13 +659,10 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     if (why_busy(node, retention, flags) != NULL)
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
-    /* First delete, in small steps, the events that a taken floor has left in the store. Otherwise
-     * the next slice would have to remove them all at once. */
-    if (node->floor.marks.is_littered && (node->floor.marks.taken > 0 || node->authors.cut != NULL))
-        return floor_sweep(node);
-    if (spent_has_work(node))
-        return spent_work(node);
-    result = raise_apply_lists(node);
+    if (node->floor.leap != NULL &&
+        (flags != PRUNE_LEAPING || !leap_go_on(node, retention->keep_ms)))
+        leap_end(node);
+    result = node->floor.leap == NULL ? tidy(node) : 0;
     if (result == 0 && retention->keep_bytes > 0)
         result = measure(node);
     if (result != 0)
@@ -538,7 +672,11 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
         (size_t)(retention->values_max < SLICE_EVENTS ? retention->values_max : SLICE_EVENTS);
     slice.raise.is_thinning = (flags & PRUNE_THINNING) != 0;
     slice.raise.commit.is_urgent = (flags & PRUNE_URGENT) != 0;
-    result = run(&slice);
+    if (node->floor.leap != NULL)
+        result = run_leap(&slice);
+    else if ((result = run(&slice)) == GOSSIP_KEPT_FOR_NOW && may_leap(&slice) &&
+             leap_begin(node, retention->keep_ms) < 0)
+        result = GOSSIP_ERR_NOMEM;
     raise_clear(&slice.raise);
     batch_clear(&slice.events);
     gossip_vclock_clear(&slice.allowed);

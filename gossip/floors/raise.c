@@ -48,9 +48,14 @@ void raise_clear(struct raise *raise)
     free(raise->puts);
 }
 
+size_t raise_values_max(const struct raise *raise)
+{
+    return raise->values_max == 0 ? SLICE_EXCERPTS : raise->values_max;
+}
+
 bool raise_is_full(const struct raise *raise)
 {
-    size_t most = raise->values_max == 0 ? SLICE_EXCERPTS : raise->values_max;
+    size_t most = raise_values_max(raise);
 
     return raise->count + raise->floors.count >= most ||
            raise->read_size >=
@@ -219,6 +224,14 @@ static int count_old_floor(struct gossip_node *node, struct raise *raise, uint32
     return error;
 }
 
+int raise_keep(struct gossip_node *node, struct raise *raise, const char *key,
+               const struct gossip_event_record *event)
+{
+    int error = count_seal(node, raise, event);
+
+    return error < 0 ? error : keep(node, raise, key, event);
+}
+
 int raise_over(struct gossip_node *node, struct raise *raise,
                const struct gossip_event_record *event, const struct frame *frame)
 {
@@ -379,7 +392,7 @@ int raise_apply_lists(struct gossip_node *node)
 }
 
 /* Goes along each author's chain, so that the puts under one seal share the work for its links. */
-static int add_puts(struct gossip_node *node, struct raise *raise)
+int raise_add_puts(struct gossip_node *node, struct raise *raise)
 {
     struct excerpt excerpt = {0};
     uint8_t *bytes = NULL; /* The memory that excerpt points into. */
@@ -410,7 +423,7 @@ int raise_save(struct gossip_node *node, struct raise *raise)
     int error = raise->is_thinning ? thin(node, raise) : GOSSIP_OK;
 
     if (error >= 0)
-        error = add_puts(node, raise);
+        error = raise_add_puts(node, raise);
     for (size_t i = 0; i < raise->floors.count && error >= 0; i++) {
         struct gossip_dot dot = {raise->floors.authors[i], raise->floors.counters[i]};
 

@@ -37,6 +37,14 @@ int raise_over(struct gossip_node *node, struct raise *raise,
 /* Whether the slice has enough work, and should take no further event. */
 bool raise_is_full(const struct raise *raise);
 
+size_t raise_values_max(const struct raise *raise);
+
+/* For a leap, which moves the floor later. The first notes a put to keep. The second adds those
+ * puts with their proofs to the commit: NOT_FOUND as in proving_write(). */
+int raise_keep(struct gossip_node *node, struct raise *raise, const char *key,
+               const struct gossip_event_record *event);
+int raise_add_puts(struct gossip_node *node, struct raise *raise);
+
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);
 

@@ -3,6 +3,8 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/repack.h"
 #include "gossip/floors/floor_store.h"
+#include "gossip/floors/leap.h"
+#include "gossip/floors/prune.h"
 #include "gossip/history/once.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/lacks.h"
@@ -23,7 +25,7 @@ enum {
 bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention)
 {
     return options_read(ret_retention, sizeof(*ret_retention), RETENTION_LEAST, given) &&
-           ret_retention->flags <= GOSSIP_KEEP_AFTER_ARRIVAL;
+           ret_retention->flags <= (GOSSIP_KEEP_AFTER_ARRIVAL | GOSSIP_PRUNE_STEADILY);
 }
 
 static bool may_sweep(const struct gossip *gossip)
@@ -32,7 +34,8 @@ static bool may_sweep(const struct gossip *gossip)
 
     /* We sweep even on a full disk if there is a reserve. The leftovers of a floor that did not fit
      * may occupy the room that deletes need. */
-    return node->floor.marks.is_littered && !floor_is_taking(&node->floor) &&
+    return node->floor.marks.is_littered && !leap_is_running(node) &&
+           !floor_is_taking(&node->floor) &&
            (!node->space.is_read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
 }
@@ -135,6 +138,9 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
 {
     struct gossip_time *time = gossip->options.time;
     uint64_t arrived = UINT64_MAX;
+    /* A leap takes room before it frees any. */
+    bool may_leap = (retention->flags & GOSSIP_PRUNE_STEADILY) != 0 && !gossip->read_only &&
+                    !gossip->room.is_full && !gossip->room.is_near;
     int error = GOSSIP_OK;
 
     if (retention->keep_ms > 0 && (retention->flags & GOSSIP_KEEP_AFTER_ARRIVAL) != 0)
@@ -147,7 +153,7 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
     if (arrived < gossip->node->delivery &&
         retention->keep_events < gossip->node->delivery - arrived)
         retention->keep_events = gossip->node->delivery - arrived;
-    return error < 0 ? error : room_prune(gossip, retention, 0, pruned);
+    return error < 0 ? error : room_prune(gossip, retention, may_leap ? PRUNE_LEAPING : 0, pruned);
 }
 
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,

@@ -134,6 +134,15 @@ void authors_mark_dirty(struct authors *authors, uint32_t number)
         authors->dirty_end = number + 1;
 }
 
+uint64_t authors_sum_cuts(const struct authors *authors)
+{
+    uint64_t sum = 0;
+
+    for (const struct author *author = authors->cut; author != NULL; author = author->next_cut)
+        sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
+    return sum;
+}
+
 void authors_set_cut(struct authors *authors, struct author *author, uint64_t cut)
 {
     if (author->stored.cut == 0 && cut != 0) {

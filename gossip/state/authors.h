@@ -158,6 +158,9 @@ void authors_mark_dirty(struct authors *authors, uint32_t number);
 /* Gives an author its first cut, or a lower one. */
 void authors_set_cut(struct authors *authors, struct author *author, uint64_t cut);
 
+/* A number that changes with each new or lower cut. */
+uint64_t authors_sum_cuts(const struct authors *authors);
+
 /* Call this when the stored state of an author is on disk. */
 void author_note_saved(struct author *author);
 

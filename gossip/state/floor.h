@@ -82,6 +82,9 @@ struct floor {
     bool exists; /* The node keeps events, and some author's floor is above 0. */
     /* The pruned events of all authors before this number have been deleted from the store. */
     uint32_t swept;
+    uint64_t sweeps;    /* Calls of floor_sweep(). */
+    struct leap *leap;  /* leap.c; NULL: there is none. */
+    uint64_t leap_from; /* No leap begins before pruning has passed this delivery number. */
     size_t twins; /* How many references (references.h) have their second copy in the table. */
     struct repack *repack; /* repack.c; NULL: it has no work. */
     /* How many copies from the repair of forks, and lists of them, were pruned in this run. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
-#include "gossip/base/bytes.h"
 
 /* Each living key may end a stretch. This is enough for 100,000 of them with 16 bytes each. */
 enum { BYTES_MAX = 6 << 20 };
@@ -63,10 +62,8 @@ void deleted_destroy(struct deleted *deleted)
 
 static void check_version(const struct gossip_node *node, struct deleted *deleted)
 {
-    uint64_t version = node->floor.marks.found;
+    uint64_t version = authors_sum_cuts(&node->authors) + node->floor.marks.found;
 
-    for (const struct author *author = node->authors.cut; author != NULL; author = author->next_cut)
-        version += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
     if (deleted->version != version)
         drop_short(deleted, UINT64_MAX);
     deleted->version = version;

@@ -47,6 +47,8 @@ static void keep_last(struct siblings *siblings, struct gossip_dot dot, const st
 {
     struct writer *fields;
 
+    if (siblings != NULL)
+        siblings->read_size += frame->fields_size;
     if (siblings == NULL || !siblings->last.is_wanted)
         return;
     fields = &siblings->last.fields;

@@ -27,6 +27,7 @@ struct siblings {
     struct keyed_event *events;
     size_t count;
     size_t capacity;
+    size_t read_size; /* About how many bytes were read to find them. */
 
     /* If is_wanted is set: the event that was read last, which is usually the only value. */
     struct {

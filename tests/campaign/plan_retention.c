@@ -34,6 +34,7 @@ static void add_later(struct plan *plan, struct action action, enum action_kind 
 static struct gossip_retention draw_rules(struct splitmix *lots)
 {
     struct gossip_retention retention = {.size = sizeof(retention)};
+    struct splitmix copy = *lots;
 
     if (one_in(lots, 3))
         retention.keep_ms = splitmix_between(lots, 1, 30 * SECOND_MS);
@@ -43,6 +44,12 @@ static struct gossip_retention draw_rules(struct splitmix *lots)
         retention.keep_events = splitmix_between(lots, 1, 30);
     if (one_in(lots, 16))
         retention.keep_from = splitmix_between(lots, 1, 100);
+    /* With such small slices, a few replaced puts are enough for a leap. The lots are a copy, so
+     * that a recorded seed keeps the rest of its plan. */
+    if (one_in(&copy, 2)) {
+        retention.flags = GOSSIP_PRUNE_STEADILY;
+        retention.values_max = 2;
+    }
     return retention;
 }
 

@@ -23,6 +23,7 @@ programs = {
   'hlc': {'joined': 'library'},
   'lacks': {'with': support, 'sources': files('halted.c')},
   'late_records': {'with': support, 'sources': files('halted.c')},
+  'leap': {'with': support, 'sources': files('halted.c')},
   'member_presence': {'with': support, 'sources': files('halted.c')},
   'once': {'with': fast_lab, 'joined': 'worlds'},
   'options': {'joined': 'library'},

@@ -164,6 +164,7 @@ FIELD_OWNERS = {
     "sync/pruned_branch": ["reissue.pages_ms"],
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],
+    "floors/leap": ["floor.leap", "floor.leap_from"],
     "floors/prune": ["floor.still_ms"],
     "floors/raise": ["applied", "floor.copies_passed"],
     "floors/take": ["floor.stage"],

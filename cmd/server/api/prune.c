@@ -107,6 +107,7 @@ void api_handle_prune(struct api *api, const struct subject *subject,
                                   .moved_ms = now_ms(),
                                   .patience_ms =
                                       (uint32_t)api_number(request, "timeout_ms", PATIENCE_MS)};
+    struct gossip_room room;
     struct api_wait *wait;
 
     if (!read_rules(request, &asked.pruning.rules, response))
@@ -120,6 +121,8 @@ void api_handle_prune(struct api *api, const struct subject *subject,
     if (!wait)
         return;
     wait->condition = &pruned;
+    if (subject_room(subject, &room))
+        asked.pruning.used_before = room.used;
     api->prune = asked;
     api->pruner.due_ms = 0;
     gossip_members_ask(subject->gossip);

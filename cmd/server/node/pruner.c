@@ -49,6 +49,7 @@ bool pruner_slice(struct pruner *pruner, struct shown_pruning *pruning, uint64_t
     if (pruner->busy_ms <= now_of(pruner->time) || rules.values_max > IDLE_VALUES)
         rules.values_max = IDLE_VALUES;
     rules.size = sizeof(rules);
+    rules.flags |= GOSSIP_PRUNE_STEADILY;
     rules.prunes_unread = true; /* unread has them. */
     rules.keep_from = unread < end ? unread : end;
     pruning->error = gossip_prune(pruner->gossip, &rules, &pruned);

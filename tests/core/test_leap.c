@@ -1,0 +1,158 @@
+/*
+ * Pruning leaps over puts that replace each other, and loses nothing if it is interrupted. The
+ * world is halted (halted.h).
+ */
+#include <stdio.h>
+
+#include "gossip/floors/leap.h"
+#include "gossip/floors/prune.h"
+#include "tests/core/halted.h"
+
+enum { KEYS = 12, ROUNDS = 8, PUTS = KEYS * ROUNDS, BEFORE = 2 };
+
+static struct gossip_retention rules;
+
+static const char *key_of(uint64_t number)
+{
+    static char key[8];
+
+    snprintf(key, sizeof(key), "k%u", (unsigned)(number % KEYS));
+    return key;
+}
+
+static void confirm_all(void)
+{
+    struct holdings *holdings = &peer_of(n1, n2)->holdings;
+
+    OK(gossip_vclock_copy(&holdings->clock, &n1->have));
+}
+
+/* After BEFORE other events, n1 writes all keys in turn. The last round is to stay. */
+static void begin(void)
+{
+    halt(2);
+    put(n1, "old");
+    for (unsigned i = 0; i < PUTS; i++) {
+        put(n1, key_of(i));
+        lose_mail();
+    }
+    confirm_all();
+    rules = (struct gossip_retention){.keep_events = KEYS, .values_max = 4};
+}
+
+static struct gossip_pruned slice(void)
+{
+    struct gossip_pruned pruned = {0};
+
+    if (n1->floor.marks.is_littered && n1->floor.leap == NULL)
+        OK(floor_sweep(n1)); /* As gossip_run() does. */
+    OK(prune_slice(n1, &rules, PRUNE_LEAPING, n1->wall_ms, &pruned));
+    return pruned;
+}
+
+static uint64_t floor_now(void)
+{
+    return author_of(n1, n1)->stored.floor;
+}
+
+static void report(void *context, const char *line)
+{
+    (void)context;
+    fail_msg("%s", line);
+}
+
+/* Exactly the last put of each key below the floor is kept, although later ones replace it. */
+static void assert_values_of_floor(void)
+{
+    struct kept_event kept = {0};
+    uint64_t count = 0;
+
+    for (; kept_next(kept_of(n1), NULL, &kept) == 1; count++) {
+        assert_true(kept.excerpt.seq <= floor_now());
+        assert_true(kept.excerpt.seq == BEFORE || kept.excerpt.seq + KEYS > floor_now());
+    }
+    kept_event_clear(&kept);
+    assert_int_equal(count, floor_now() > BEFORE + KEYS ? KEYS + 1 : floor_now() - 1);
+    assert_false(n1->floor.marks.is_thinned);
+    OK(gossip_verify(world_gossip(halted_world, 0), report, NULL, NULL));
+}
+
+GUARD(replaced_puts_are_never_kept)
+{
+    struct gossip_pruned pruned;
+    uint64_t most = 0;
+
+    begin();
+    do {
+        pruned = slice();
+        most = pruned.events > most ? pruned.events : most;
+        assert_values_of_floor();
+    } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
+    assert_in_range(most, PUTS - 2 * KEYS, PUTS - KEYS);
+    assert_int_equal(floor_now(), BEFORE + PUTS - KEYS);
+    assert_false(n1->floor.marks.is_littered);
+}
+
+GUARD(restart_after_any_slice_loses_nothing)
+{
+    bool has_more = true;
+
+    for (int count = 1; has_more && is_case(count, 100); count++) {
+        begin();
+        for (int i = 0; i < count; i++)
+            has_more = slice().kept == GOSSIP_KEPT_FOR_NOW;
+        reload(n1);
+        assert_values_of_floor();
+        while (n1->floor.marks.is_littered)
+            OK(floor_sweep(n1));
+        assert_values_of_floor();
+    }
+    assert_false(has_more);
+}
+
+GUARD(leap_lands_only_if_nothing_has_changed)
+{
+    enum { SAME, READER, MEMBER, MORE_EVENTS, MORE_BYTES, AGE, SWEEP, CUT, FOUND, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        begin();
+        while (n1->floor.leap == NULL || n1->floor.leap->stage != LEAP_READY)
+            assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+        assert_true(leap_is_running(n1));
+        rules.keep_from = why == READER ? 3 * KEYS : 0;
+        rules.keep_events += why == MORE_EVENTS;
+        rules.keep_bytes = why == MORE_BYTES ? 4000 : 0;
+        rules.keep_ms = why == AGE;
+        pass(n1, STORY_SECOND_MS);
+        n1->floor.marks.sum += why == FOUND;
+        if (why == MEMBER)
+            OK(gossip_vclock_set(&peer_of(n1, n2)->holdings.clock, n1->self, KEYS));
+        if (why == SWEEP)
+            OK(floor_sweep(n1));
+        if (why == CUT)
+            prove_fork(n1, n2, 1);
+        assert_int_equal(slice().events > KEYS, why == SAME);
+        assert_null(n1->floor.leap);
+    }
+}
+
+GUARD(leap_that_nobody_goes_on_with_may_be_swept)
+{
+    begin();
+    while (!leap_is_running(n1))
+        assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+    pass(n1, STORY_MINUTE_MS);
+    assert_false(leap_is_running(n1));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(replaced_puts_are_never_kept),
+        GUARD_TEST(restart_after_any_slice_loses_nothing),
+        GUARD_TEST(leap_lands_only_if_nothing_has_changed),
+        GUARD_TEST(leap_that_nobody_goes_on_with_may_be_swept),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
