@@ -40,6 +40,7 @@ server_sources = files(
   'api/renew.c',
   'api/revocations.c',
   'api/routes.c',
+  'api/shared_lines.c',
   'api/shares.c',
   'api/show.c',
   'api/stream.c',

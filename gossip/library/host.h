@@ -315,6 +315,24 @@ int reader_check(struct gossip_reader *reader);
 enum { READER_PASSED = 2 };
 int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event);
 
+enum skipped {
+    SKIPPED_ALL,    /* The reader is at the end, or reader_step() must look at the next event. */
+    SKIPPED_SOME,   /* This call has done enough. Let others work, and call again. */
+    SKIPPED_TO_OWN, /* As SKIPPED_ALL, and the next event is known to count and to have the prefix.
+                     */
+};
+
+/* Passes events whose keys lack the prefix, up to a delivery number, mostly without reading them.
+ * The prefix must be the same in each call. Returns an enum skipped. IO, DAMAGED, NOMEM. */
+int reader_skip(struct gossip_reader *reader, const char *prefix, uint64_t until);
+
+/* Right after SKIPPED_TO_OWN: passes that event too. */
+void reader_pass_own(struct gossip_reader *reader);
+
+/* Writes all of the reader that the notes and the cursor of its next event depend on. Returns false
+ * if it cannot. */
+bool reader_write_basis(const struct gossip_reader *reader, struct writer *basis);
+
 /* Whether the last step has returned PRUNED for a write that a fork has taken from the reader. Then
  * it has shown the copy all the same, and gossip_reader_accept_loss() passes that. */
 bool reader_is_at_missed(const struct gossip_reader *reader);
@@ -343,6 +361,25 @@ char *host_reader_cursor(const struct gossip_reader *reader);
 uint64_t host_reader_unread(const struct gossip_reader *reader);
 struct gossip_view;
 uint64_t host_view_unread(const struct gossip_view *view);
+
+/* Lets a view that is current pass the events of other keys. Returns whether none is left.
+ * Otherwise gossip_view_next() has work, or an error. */
+bool host_view_skip(struct gossip_view *view);
+
+/* If a view shows a key at an event, another with the same basis shows the same there, unless its
+ * round ends later. */
+struct view_spot {
+    uint64_t delivery;
+    uint64_t end;
+    uint64_t basis[3];
+};
+
+/* Like reader_skip() and reader_pass_own(). The first fills *ret_spot with SKIPPED_TO_OWN. */
+int host_view_peek(struct gossip_view *view, struct view_spot *ret_spot);
+void host_view_pass_own(struct gossip_view *view);
+
+/* The spot of the key that was just shown. Returns false within a listing. */
+bool host_view_spot(const struct gossip_view *view, struct view_spot *ret_spot);
 
 /* The first delivery number that the program has yet to read, by a reader or gossip_event_pop();
  * UINT64_MAX: none. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 #include "gossip/library/service.h"
 #include "gossip/members/short_token.h"
 #include "gossip/state/outbox.h"
@@ -125,32 +126,54 @@ int progress_pass_floor(struct progress *progress, const struct gossip *gossip,
     return error;
 }
 
+/* Moves passed to the author's last event up to a delivery number, which is at most last. An
+ * author's events are delivered in the order of their seqs, so we can bisect. We try last first,
+ * since it is usually the one. */
+static int pass_author(struct gossip *gossip, uint32_t author, uint64_t last, uint64_t delivery,
+                       struct token_entry *passed)
+{
+    for (uint64_t seq = last; passed->seq < last;
+         seq = passed->seq + (last - passed->seq + 1) / 2) {
+        struct stored stored;
+        int error = look(gossip, author, seq, &stored);
+
+        if (error < 0)
+            return error;
+        if (stored.delivery > delivery) {
+            last = seq - 1;
+            continue;
+        }
+        passed->seq = seq;
+        memcpy(passed->head, stored.hash, TOKEN_HEAD_SIZE);
+    }
+    return GOSSIP_OK;
+}
+
 int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery)
 {
     int error = progress_reserve(progress, gossip);
 
     for (uint32_t i = 0; i < progress->count && error >= 0; i++) {
         const struct author *author = gossip->node->authors.items[i];
-        struct token_entry *passed = &progress->passed[i];
-        uint64_t last = delivery == 0 ? 0 : author_have(author);
 
-        /* Bisect for the last event up to that delivery. An author's events are delivered in the
-         * order of their seqs. */
-        for (*passed = progress_floor_of(author); passed->seq < last;) {
-            uint64_t middle = passed->seq + (last - passed->seq + 1) / 2;
-            struct stored stored;
-
-            error = look(gossip, i, middle, &stored);
-            if (error < 0)
-                break;
-            if (stored.delivery > delivery) {
-                last = middle - 1;
-                continue;
-            }
-            passed->seq = middle;
-            memcpy(passed->head, stored.hash, TOKEN_HEAD_SIZE);
-        }
+        progress->passed[i] = progress_floor_of(author);
+        error = pass_author(gossip, i, delivery == 0 ? 0 : author_have(author), delivery,
+                            &progress->passed[i]);
     }
+    return error;
+}
+
+int progress_pass_between(struct progress *progress, struct gossip *gossip, uint64_t after,
+                          uint64_t delivery)
+{
+    const struct authors *authors = &gossip->node->authors;
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 0; i < progress->count && i < authors->count && error >= 0; i++)
+        error = pass_author(
+            gossip, i,
+            least(author_have(authors->items[i]), progress->passed[i].seq + delivery - after),
+            delivery, &progress->passed[i]);
     return error;
 }
 

@@ -35,6 +35,11 @@ bool progress_refute(struct progress *progress, const struct gossip_event *event
 /* Passes all events up to a delivery number. */
 int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery);
 
+/* The same for a reader that has passed the floor and all events up to after. What it has passed
+ * beyond stays passed. */
+int progress_pass_between(struct progress *progress, struct gossip *gossip, uint64_t after,
+                          uint64_t delivery);
+
 /* Passes the events of a cursor, also those that are still to come. Reports each entry that does
  * not fit. If it may mean other events than the node's, passes none of that author's: better twice
  * than never. A short cursor becomes its long form, if that can be found. */

@@ -117,6 +117,7 @@ void gossip_reader_close(struct gossip_reader *reader)
     event_copy_clear(&reader->copy);
     gossip_vclock_clear(&reader->clock);
     free(reader->originals.hashes);
+    survey_clear(&reader->survey);
     free(reader->cursor);
     free(reader);
 }
@@ -392,6 +393,7 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
         return found;
     if (progress_refute(&reader->progress, ret_event)) {
         drop_claim(reader, ret_event->dot.author);
+        survey_clear(&reader->survey);
         reader->after = reader->shown = reader->keep_from = 0;
         reader->floor = UINT64_MAX;
         return READER_PASSED;
@@ -413,6 +415,18 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
     reader->after = ret_event->delivery;
     progress_pass(&reader->progress, ret_event);
     return 1;
+}
+
+bool reader_write_basis(const struct gossip_reader *reader, struct writer *basis)
+{
+    write_fixed(basis, reader->floor, 8);
+    for (size_t i = 0; i < reader->progress.count && !basis->failed; i++) {
+        const struct token_entry *passed = &reader->progress.passed[i];
+
+        write_varint(basis, passed->seq);
+        write_bytes(basis, passed->head, TOKEN_HEAD_SIZE);
+    }
+    return !basis->failed && reader->progress.unknown.count == 0;
 }
 
 void reader_identify(struct gossip_reader *reader)

@@ -6,6 +6,7 @@
 
 #include "gossip/library/missed.h"
 #include "gossip/library/service.h"
+#include "gossip/library/survey.h"
 
 struct gossip_reader {
     struct gossip *gossip;      /* NULL after gossip_destroy(). */
@@ -23,6 +24,7 @@ struct gossip_reader {
     bool is_of_view;    /* It has no use for notes.is_void, nor for replaced puts. */
     bool is_at_missed;  /* The event in copy stands for a write that it has missed. */
     struct read_originals originals;
+    struct survey survey;
     struct event_copy copy;
     struct gossip_vclock clock;
     struct event_notes notes;

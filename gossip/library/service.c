@@ -298,7 +298,7 @@ int service_create(const struct gossip_options *given, size_t index_every, size_
     gossip = calloc(1, sizeof(*gossip));
     if (gossip == NULL)
         return GOSSIP_ERR_NOMEM;
-    gossip->index_every = index_every;
+    gossip->index_every = index_every == 0 ? KEY_INDEX_EVERY : index_every;
     /* A store of the user's has no version by which an earlier release would refuse it. */
     gossip->pack_least =
         pack_least == 0 && gossip_store_table(options.store) != NULL ? PACK_LEAST : pack_least;
@@ -367,6 +367,7 @@ void gossip_destroy(struct gossip *gossip)
     ttl_clear(&gossip->ttl);
     for (struct gossip_reader *reader = gossip->readers; reader != NULL; reader = reader->next)
         reader->gossip = NULL;
+    free(gossip->glances);
     progress_clear(&gossip->progress);
     event_copy_clear(&gossip->popped);
     event_copy_clear(&gossip->shown);

@@ -113,6 +113,7 @@ struct gossip {
     struct arrivals arrivals;
     struct ttl ttl;
     struct gossip_reader *readers; /* Also those of views and watches. */
+    struct glances *glances;       /* What those share: glances.c. NULL until it is needed. */
     uint64_t runs;                 /* Calls of gossip_run(). */
     bool has_popped;               /* The program uses gossip_event_pop(). */
 

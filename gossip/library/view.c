@@ -44,6 +44,7 @@ struct gossip_view {
     bool skips_renewals;
     /* With skips_renewals, the values as of the last round; else NULL. */
     struct gossip_values *before;
+    uint64_t start; /* The delivery number that before stands for. */
     struct writer data;
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     char cursor[CURSOR_SIZE];
@@ -96,6 +97,7 @@ static int place(struct gossip_view *view, uint64_t delivery)
     struct gossip_reader *reader = view->reader;
 
     reader->after = delivery;
+    survey_clear(&reader->survey);
     reader->floor = UINT64_MAX;
     view->revision = values_revision(reader->gossip);
     view->has_event = view->has_key = false;
@@ -185,6 +187,7 @@ static int open_round(struct gossip_view *view)
     gossip_values_close(view->values);
     gossip_values_close(view->before);
     view->values = view->before = NULL;
+    view->start = view->reader->after;
     view->end = gossip->node->delivery;
     view->is_complete = health_poll_values(gossip);
     error = gossip_values_open(gossip, &query, &view->values);
@@ -321,6 +324,9 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
         view->has_key = found > 0;
         return found < 0 ? found : GO_ON;
     }
+    found = reader_skip(reader, view->prefix, view->end);
+    if (found < 0 || found == SKIPPED_SOME)
+        return found < 0 ? found : 1; /* The change is BUSY. */
     found = reader->after < view->end ? reader_step(reader, &event) : 0;
     if (found == 0)
         return end_round(view, change);
@@ -369,4 +375,44 @@ int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
         return result == GOSSIP_ERR_INDEXING ? 0 : result;
     options_write(ret_change, &change, sizeof(change));
     return 1;
+}
+
+bool host_view_skip(struct gossip_view *view)
+{
+    uint64_t last = view->reader->gossip->node->delivery;
+
+    if (view->phase != PHASE_CURRENT || reader_skip(view->reader, view->prefix, last) < 0)
+        return false;
+    hold_pruning(view);
+    return view->reader->after == last;
+}
+
+bool host_view_spot(const struct gossip_view *view, struct view_spot *ret_spot)
+{
+    *ret_spot = (struct view_spot){
+        view->reader->after,
+        view->end,
+        {view->revision, view->reader->floor, view->before == NULL ? UINT64_MAX : view->start}};
+    return view->phase == PHASE_CHANGES;
+}
+
+int host_view_peek(struct gossip_view *view, struct view_spot *ret_spot)
+{
+    int result = view->phase == PHASE_CURRENT ? begin_changes(view) : GOSSIP_OK;
+
+    /* gossip_view_next() meets these two again, and handles them. */
+    if (result < 0 && result != GOSSIP_ERR_PRUNED && result != GOSSIP_ERR_INDEXING)
+        return result;
+    if (view->phase != PHASE_CHANGES || view->has_event || view->has_key)
+        return SKIPPED_ALL;
+    result = reader_skip(view->reader, view->prefix, view->end);
+    hold_pruning(view);
+    host_view_spot(view, ret_spot);
+    ret_spot->delivery++;
+    return result;
+}
+
+void host_view_pass_own(struct gossip_view *view)
+{
+    reader_pass_own(view->reader);
 }

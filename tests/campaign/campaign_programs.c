@@ -247,6 +247,50 @@ static int accept_missed(struct programs *programs, unsigned number)
     return count;
 }
 
+/* Goes to the next event with the prefix, as a watch does. Returns as reader_step(). */
+static int watch_next(struct gossip_reader *reader, const char *prefix, bool skips)
+{
+    for (;;) {
+        struct gossip_event event;
+        int found = skips ? reader_skip(reader, prefix, reader->gossip->node->delivery) : 0;
+
+        if (found == SKIPPED_SOME)
+            continue;
+        if (found >= 0)
+            found = reader_step(reader, &event);
+        if (found <= 0 || (found == 1 && strncmp(reader->notes.key, prefix, strlen(prefix)) == 0))
+            return found;
+    }
+}
+
+/* A watch that skips other keys must show the same events, cursors and losses as one that reads
+ * them all. */
+static int compare_watches(struct programs *programs, unsigned number)
+{
+    enum { COMPARED_MAX = 16 };
+    struct gossip_reader *readers[2] = {NULL, NULL};
+    int found[2] = {1, 1};
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < 2 && error >= 0; i++)
+        error = gossip_reader_open(world_gossip(programs->world, number),
+                                   programs->items[number].cursor, &readers[i]);
+    for (unsigned step = 0; step < COMPARED_MAX && error >= 0 && found[0] != 0; step++) {
+        for (size_t i = 0; i < 2 && error >= 0; i++) {
+            found[i] = watch_next(readers[i], prefix_of(number + 1), i == 1);
+            error =
+                found[i] == GOSSIP_ERR_PRUNED ? gossip_reader_accept_loss(readers[i]) : found[i];
+        }
+        if (error >= 0 && (found[0] != found[1] || strcmp(gossip_reader_cursor(readers[0]),
+                                                          gossip_reader_cursor(readers[1])) != 0))
+            checker_report(programs->world->checker, INVARIANT_CLOSED,
+                           "a watch at n%u shows other lines if it skips other keys", number + 1);
+    }
+    gossip_reader_close(readers[0]);
+    gossip_reader_close(readers[1]);
+    return error;
+}
+
 void programs_read(struct programs *programs, unsigned number, uint64_t count)
 {
     struct program *program = open_program(programs, number);
@@ -254,7 +298,8 @@ void programs_read(struct programs *programs, unsigned number, uint64_t count)
     bool has_accepted = false;
     int found = 1;
 
-    if (program == NULL)
+    if (program == NULL ||
+        !world_end_read(&programs->world->nodes[number], compare_watches(programs, number)))
         return;
     for (; count > 0 && found > 0 && world_is_sound(programs->world); count--) {
         found = gossip_reader_next(program->reader, &event);

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "gossip/values.h"
+
 enum { LINE_SIZE = 4096 };
 
 static struct arguments after(const char *where)
@@ -391,6 +393,135 @@ static void test_wait_refusals(void **state)
     destroy_world(world);
 }
 
+/* data NULL deletes. */
+static void write_key(struct node *node, const char *key, const char *data)
+{
+    struct gossip_result result;
+    uint64_t ticket;
+
+    assert_int_equal(
+        gossip_publish_with(node->gossip,
+                            &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                         .key = key,
+                                                         .data = data,
+                                                         .data_size = data ? strlen(data) : 0,
+                                                         .deletes = !data},
+                            &ticket),
+        GOSSIP_OK);
+    assert_int_equal(gossip_run(node->gossip), GOSSIP_OK);
+    assert_int_equal(gossip_result_pop(node->gossip, &result), 1);
+    assert_int_equal(result.error, GOSSIP_OK);
+}
+
+static void read_lines(struct api_stream *stream, struct text *text)
+{
+    char line[LINE_SIZE];
+
+    for (read_line(stream, line); *line; read_line(stream, line))
+        text_add(text, line);
+}
+
+static void test_other_keys_wake_no_watch(void **state)
+{
+    struct world *world = make_world("n1", "n2");
+    struct node *node = &world->nodes[0];
+    struct api_response loose = watch(node, (struct arguments){{"key"}, {"k/"}}, JSON);
+    struct api_response strict =
+        watch(node, (struct arguments){{"key", "strict"}, {"k/", "1"}}, JSON);
+    char line[LINE_SIZE];
+
+    (void)state;
+    publish_text(node, "a");
+    write_key(node, "other", "b");
+    assert_false(api_stream_is_ready(loose.stream));
+    write_key(node, "k/1", "c");
+    assert_true(api_stream_is_ready(loose.stream));
+    assert_shows(loose.stream, "c");
+    assert_shows(strict.stream, "c");
+    /* A strict one still gets its cursor, also if the node ends first. */
+    write_key(node, "other", "d");
+    assert_true(api_stream_is_ready(strict.stream) ||
+                api_stream_due_ms(strict.stream) != UINT64_MAX);
+    api_end_streams(node->api);
+    read_line(strict.stream, line);
+    assert_memory_equal(line, API_PASSED, strlen(API_PASSED));
+    api_response_clear(&loose);
+    api_response_clear(&strict);
+    destroy_world(world);
+}
+
+static void test_streams_together_show_what_each_shows_alone(void **state)
+{
+    enum { FORMS = 9 };
+    struct world *world = make_world("n1", "n2");
+    struct node *node = &world->nodes[0];
+    char cursor[LINE_SIZE];
+    char token[LINE_SIZE];
+    const struct {
+        const char *path;
+        struct arguments arguments;
+        enum form form;
+    } forms[FORMS] = {
+        {"/v1/view", {{"prefix", "after"}, {"k/", cursor}}, JSON},
+        {"/v1/view", {{"prefix", "after"}, {"k/", cursor}}, PLAIN},
+        {"/v1/view", {{"prefix", "after", "full"}, {"k/", cursor, "1"}}, JSON},
+        {"/v1/view", {{"prefix", "after", "no_renewals"}, {"k/", cursor, "1"}}, JSON},
+        {"/v1/watch", {{"key"}, {"k/"}}, JSON},
+        {"/v1/watch", {{"key", "after"}, {"k/", token}}, JSON},
+        {"/v1/watch", {{"key", "strict"}, {"k/b", "1"}}, JSON},
+        {"/v1/watch", {{"key", "full", "count"}, {"k/", "1", "3"}}, JSON},
+        {"/v1/watch", {{"key", "senders"}, {"k/", "1"}}, JSON},
+    };
+    struct api_response responses[2 * FORMS];
+    struct text alone[FORMS] = {{0}};
+    struct text text = {0};
+
+    (void)state;
+    publish_text(node, "a");
+    publish_text(&world->nodes[1], "b");
+    write_key(node, "k/same", "1");
+    converge(world, 3);
+    responses[0] = request(node, "GET", "/v1/view", (struct arguments){{"prefix"}, {"k/"}}, JSON);
+    read_lines(responses[0].stream, &text);
+    read_field(text.data, "current", cursor);
+    api_response_clear(&responses[0]);
+    text_clear(&text);
+
+    /* This cursor covers an event that n1 delivers after its own next ones. */
+    responses[0] = watch(&world->nodes[1], after("now"), JSON);
+    write_key(node, "k/a", "2");
+    write_key(node, "k/b", "3");
+    write_key(&world->nodes[1], "k/b", "4");
+    read_lines(responses[0].stream, &text);
+    read_field(text.data, "cursor", token);
+    api_response_clear(&responses[0]);
+    text_clear(&text);
+    write_key(node, "k/same", "1");
+    write_key(node, "k/a", NULL);
+    write_key(node, "other", "5");
+    converge(world, 9);
+
+    for (size_t i = 0; i < FORMS; i++) {
+        responses[0] = request(node, "GET", forms[i].path, forms[i].arguments, forms[i].form);
+        read_lines(responses[0].stream, &alone[i]);
+        assert_non_null(strstr(alone[i].data, "k/b"));
+        api_response_clear(&responses[0]);
+    }
+    for (size_t i = 0; i / 2 < FORMS; i++)
+        responses[i] =
+            request(node, "GET", forms[i / 2].path, forms[i / 2].arguments, forms[i / 2].form);
+    for (size_t i = 0; i / 2 < FORMS; i++) {
+        read_lines(responses[i].stream, &text);
+        assert_string_equal(text.data, alone[i / 2].data);
+        text_clear(&text);
+    }
+    for (size_t i = 0; i / 2 < FORMS; i++) {
+        api_response_clear(&responses[i]);
+        text_clear(&alone[i / 2]);
+    }
+    destroy_world(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +535,8 @@ int main(void)
         cmocka_unit_test(test_wait_clock),
         cmocka_unit_test(test_wait_in_step),
         cmocka_unit_test(test_wait_refusals),
+        cmocka_unit_test(test_other_keys_wake_no_watch),
+        cmocka_unit_test(test_streams_together_show_what_each_shows_alone),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

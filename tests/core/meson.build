@@ -48,6 +48,7 @@ programs = {
   'seen': {'with': support, 'sources': files('halted.c')},
   'senders': {},
   'serve': {'with': support, 'sources': files('halted.c')},
+  'skipping': {'with': support, 'sources': files('halted.c')},
   'sorted_set': {'with': fast_lab},
   'standing': {'with': support, 'sources': files('halted.c')},
   'state': {'with': support, 'sources': files('halted.c')},

@@ -184,8 +184,9 @@ void api_stream_close(struct api_stream *stream); /* NULL is allowed. */
 /* Says which process reads the stream, for `status`. */
 void api_stream_set_process(struct api_stream *stream, int process);
 
-/* False if api_stream_read() would return API_STREAM_WAITS. */
-bool api_stream_is_ready(const struct api_stream *stream);
+/* False if api_stream_read() would return API_STREAM_WAITS. The stream first passes the events that
+ * are not for it, so that these wake no connection. */
+bool api_stream_is_ready(struct api_stream *stream);
 
 /* The monotonic time at which a stream that waits gets ready by itself; UINT64_MAX: never. */
 uint64_t api_stream_due_ms(const struct api_stream *stream);

@@ -53,7 +53,8 @@ struct api {
     uint64_t starting_until_ms; /* See api_is_starting(). */
     struct live *live;
     struct census census;
-    struct names_cache names[2]; /* As usual, and with all digits. */
+    struct shared_lines *shared_lines; /* NULL: there are none. */
+    struct names_cache names[2];       /* As usual, and with all digits. */
 };
 
 /* The names of authors, lent until the next call; NULL without memory. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/base/now.h"
+#include "cmd/server/api/shared_lines.h"
 #include "gossip/library/host.h"
 
 /* A stream of another user holds pruning back for so long after it was last read, and has so long
@@ -102,6 +103,8 @@ void api_stream_close(struct api_stream *stream)
     for (link = &stream->api->streams; *link != stream;)
         link = &(*link)->next;
     *link = stream->next;
+    if (!shared_lines_are_wanted(stream->api))
+        shared_lines_clear(stream->api);
     stream->api->watchers[stream->asker] -= stream->kind->is_ready != NULL;
     stream->kind->clear(stream);
     names_destroy(stream->names.names);
@@ -249,7 +252,7 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
     return (int)size;
 }
 
-bool api_stream_is_ready(const struct api_stream *stream)
+bool api_stream_is_ready(struct api_stream *stream)
 {
     if (is_held_back(stream))
         return false;

@@ -19,7 +19,7 @@ struct api_stream_kind {
     int (*next)(struct api_stream *stream, struct text *ret_part);
     void (*clear)(struct api_stream *stream); /* Also of one that is half opened. */
     /* False if next would wait. NULL: the stream has an end, and is no watcher. */
-    bool (*is_ready)(const struct api_stream *stream);
+    bool (*is_ready)(struct api_stream *stream);
     /* For a stream that notices pruned events by itself: whether it has missed something else. */
     bool (*has_missed)(const struct api_stream *stream);
     /* In place of next, once it has missed something. NULL: it fails with PRUNED. */

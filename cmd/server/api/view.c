@@ -6,6 +6,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
+#include "cmd/server/api/shared_lines.h"
 #include "gossip/library/host.h"
 #include "gossip/view.h"
 
@@ -15,6 +16,7 @@ enum { QUIET_MS = 1000 };
 struct api_view {
     struct api_stream stream; /* Its due_ms says when to show the cursor. */
     struct gossip_view *view;
+    enum line_kind line_kind;
     bool as_events;
     bool is_dump;
     bool has_ended;
@@ -64,26 +66,91 @@ static void add_mark(bool plain, const struct gossip_change *change, struct text
     json_close(line);
 }
 
-static int add_change(struct api_view *view, const struct gossip_change *change, struct text *line)
+static void begin_line(const struct api_view *view, const struct gossip_change *change,
+                       struct text *line)
 {
-    int error = GOSSIP_OK;
-    size_t count;
-
     /* No cursor fits a copy in the middle of a round. */
     if (view->as_events && (change->kind != GOSSIP_CHANGE_KEY || !view->has_news))
         text_print(line, "id: %s\n", change->cursor ? change->cursor : "");
     if (view->as_events)
         text_add(line, "data: ");
-    if (change->kind != GOSSIP_CHANGE_KEY)
-        add_mark(view->stream.plain, change, line);
-    else if (view->stream.plain)
-        error = add_plain_key(change, line);
-    else if ((error = names_refresh(&view->stream.names, view->stream.api->options.gossip)) >= 0)
-        error = json_values(view->stream.names.names, change->key, change->values, false, NULL,
-                            false, values_have_delete(change->values), &count, line);
+}
+
+static void end_line(struct api_view *view, const struct gossip_change *change, struct text *line)
+{
     text_add(line, view->as_events ? "\n\n" : "\n");
     view->has_news = change->kind != GOSSIP_CHANGE_CURRENT;
+}
+
+static struct line_name name_of(const struct api_view *view, const struct view_spot *spot)
+{
+    return (struct line_name){view->line_kind, spot->delivery, spot->end, spot->basis,
+                              sizeof(spot->basis)};
+}
+
+static int refresh_names(struct api_stream *stream)
+{
+    return stream->plain ? GOSSIP_OK : names_refresh(&stream->names, stream->api->options.gossip);
+}
+
+static int add_key(struct api_view *view, const struct gossip_change *change, struct text *line)
+{
+    size_t start = line->size;
+    struct view_spot spot;
+    size_t count;
+    int error = refresh_names(&view->stream);
+
+    if (error >= 0)
+        error = view->stream.plain
+                    ? add_plain_key(change, line)
+                    : json_values(view->stream.names.names, change->key, change->values, false,
+                                  NULL, false, values_have_delete(change->values), &count, line);
+    if (error >= 0 && !line->failed && shared_lines_are_wanted(view->stream.api) &&
+        host_view_spot(view->view, &spot)) {
+        struct line_name name = name_of(view, &spot);
+
+        shared_lines_add(&view->stream, &name, line->data + start, line->size - start);
+    }
+    return error;
+}
+
+static int add_change(struct api_view *view, const struct gossip_change *change, struct text *line)
+{
+    int error = GOSSIP_OK;
+
+    begin_line(view, change, line);
+    if (change->kind != GOSSIP_CHANGE_KEY)
+        add_mark(view->stream.plain, change, line);
+    else
+        error = add_key(view, change, line);
+    end_line(view, change, line);
     return error < 0 ? error : 1;
+}
+
+/* Copies the next line if another view has made it. Returns 0 if none has; else as next_change().
+ */
+static int add_shared(struct api_view *view, struct text *line)
+{
+    static const struct gossip_change change = {.kind = GOSSIP_CHANGE_KEY};
+    struct line_name name;
+    struct view_spot spot;
+    const char *shared;
+    size_t size;
+    int result = host_view_peek(view->view, &spot);
+
+    if (result != SKIPPED_TO_OWN)
+        return result < 0 ? result : result == SKIPPED_SOME ? API_STREAM_AGAIN : 0;
+    result = refresh_names(&view->stream);
+    name = name_of(view, &spot);
+    if (result < 0 || !(shared = shared_lines_find(&view->stream, &name, &size)))
+        return result;
+    host_view_pass_own(view->view);
+    view->cursor.size = 0;
+    view->stream.due_ms = UINT64_MAX;
+    begin_line(view, &change, line);
+    text_add_bytes(line, shared, size);
+    end_line(view, &change, line);
+    return 1;
 }
 
 static int add_current(struct api_view *view, struct text *line)
@@ -109,6 +176,8 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
         return 0;
     if (stream->api->ends)
         return view->is_dump ? GOSSIP_ERR_STOPPED : 0;
+    if (shared_lines_are_wanted(stream->api) && (found = add_shared(view, ret_line)) != 0)
+        return found;
     found = gossip_view_next(view->view, &change);
     if (found < 0)
         return found;
@@ -138,11 +207,17 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
     return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
 }
 
-static bool is_ready(const struct api_stream *stream)
+static bool is_ready(struct api_stream *stream)
 {
-    const struct api_view *view = (const struct api_view *)stream;
+    struct api_view *view = (struct api_view *)stream;
     struct gossip *gossip = stream->api->options.gossip;
 
+    /* Events of other keys wake the connection only when the next cursor is due. */
+    if (view->delivery != gossip_last_delivery(gossip) && view->cursor.size > 0 &&
+        host_view_skip(view->view)) {
+        view->delivery = gossip_last_delivery(gossip);
+        stream->due_ms = view->told_ms + view->quiet_ms;
+    }
     return view->had_values != health_poll_values(gossip) ||
            view->was_early != host_is_early(gossip) ||
            (view->is_indexing && !host_is_indexing(gossip)) ||
@@ -192,6 +267,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     error =
         gossip_view_open(subject->gossip, query.key, after && *after ? after : NULL, &view->view);
     view->wants_complete = api_is_set(request, "complete");
+    view->line_kind =
+        api_is_set(request, "no_renewals") ? LINE_OF_VIEW_WITHOUT_RENEWALS : LINE_OF_VIEW;
     view->quiet_ms = api_is_set(request, "no_renewals") ? HEARTBEAT_MS : QUIET_MS;
     if (error >= 0 && api_is_set(request, "no_renewals"))
         gossip_view_skip_renewals(view->view);

@@ -14,11 +14,18 @@
 #include "cmd/args/token.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
+#include "cmd/server/api/shared_lines.h"
 #include "gossip/library/host.h"
 
 /* A notice is an HTTP header, so it must be short. Past this size it only
  * says that there is more. */
 enum { NOTICE_MAX = 400 };
+
+/* Events of other keys wake a strict watch at most so often. */
+enum { PASSED_PAUSE_MS = 100 };
+
+/* With more than about 300 authors, the basis does not fit, and watches share no lines. */
+enum { BASIS_MAX = 2048 };
 
 struct api_watch {
     struct api_stream stream;
@@ -29,7 +36,9 @@ struct api_watch {
     /* Writes that a fork has taken from the reader: the notice has named those up to this delivery
      * number, ... */
     uint64_t told;
-    uint64_t beyond; /* ... and up to this one, a new request would name no more of them. */
+    uint64_t beyond;    /* ... and up to this one, a new request would name no more of them. */
+    uint64_t passed_ms; /* When it last said "passed". */
+    uint64_t beat_ms;   /* When its next heartbeat is due; UINT64_MAX: never. */
     bool is_strict;
     bool has_passed; /* Events that it does not show, since the last cursor that it has. */
     bool all;        /* Also show events that nodes write for themselves. */
@@ -227,8 +236,9 @@ static int add_passed(struct api_watch *watch, struct text *ret_line)
     text_add(ret_line, "\n");
     free(cursor);
     watch->has_passed = false;
-    if (watch->stream.due_ms != UINT64_MAX)
-        watch->stream.due_ms = now_ms() + HEARTBEAT_MS;
+    watch->passed_ms = now_ms();
+    if (watch->beat_ms != UINT64_MAX)
+        watch->stream.due_ms = watch->beat_ms = now_ms() + HEARTBEAT_MS;
     return 1;
 }
 
@@ -279,13 +289,36 @@ static int add_mark(struct api_watch *watch, struct text *ret_line)
     return 1;
 }
 
-static bool is_ready(const struct api_stream *stream)
+/* Passes the events of other keys. Returns as reader_skip(). */
+static int skip(struct api_watch *watch)
 {
-    const struct api_watch *watch = (const struct api_watch *)stream;
+    uint64_t unread = host_reader_unread(watch->reader);
+    uint64_t until = watch->mark != 0 ? watch->mark - 1
+                                      : gossip_last_delivery(watch->stream.api->options.gossip);
+    int result = watch->only_keyed ? reader_skip(watch->reader, watch->prefix, until) : SKIPPED_ALL;
 
-    return watch->left == 0 || watch->has_passed || watch->mark != 0 ||
-           stream->due_ms <= now_ms() ||
-           stream->needs_from <= gossip_last_delivery(stream->api->options.gossip);
+    if (host_reader_unread(watch->reader) != unread)
+        watch->has_passed = watch->is_strict;
+    return result;
+}
+
+static bool is_ready(struct api_stream *stream)
+{
+    struct api_watch *watch = (struct api_watch *)stream;
+    struct gossip *gossip = stream->api->options.gossip;
+
+    if (watch->left == 0 || watch->mark != 0 || skip(watch) != SKIPPED_ALL ||
+        host_reader_unread(watch->reader) <= gossip_last_delivery(gossip))
+        return true;
+    /* Pruning waits until a strict watch has sent its new cursor. A store's limit would not wait.
+     */
+    if (!watch->has_passed)
+        stream->needs_from = host_reader_unread(watch->reader);
+    else if (!watch->only_keyed || gossip_limit_pruned_until(gossip) > 0)
+        return true;
+    else
+        stream->due_ms = watch->passed_ms + PASSED_PAUSE_MS;
+    return stream->due_ms <= now_ms();
 }
 
 /* A missed write ends the stream, so that the next request can name it or fail. A watch of all
@@ -301,17 +334,65 @@ static int step(struct api_watch *watch, struct gossip_event *ret_event)
     return found;
 }
 
+/* Names the line of the next event, and copies it if another watch has made it. Returns 1 if so,
+ * else 0. name stays as it is if the line cannot be shared. */
+static int add_shared(struct api_watch *watch, struct writer *basis, struct line_name *name,
+                      struct text *ret_line)
+{
+    struct api_stream *stream = &watch->stream;
+    const char *shared;
+    size_t size;
+    int error;
+
+    write_fixed(basis, watch->revision, 8);
+    if (stream->plain || watch->senders || !shared_lines_are_wanted(stream->api) ||
+        !reader_write_basis(watch->reader, basis))
+        return 0;
+    *name = (struct line_name){watch->all ? LINE_OF_WATCH_OF_ALL : LINE_OF_WATCH,
+                               host_reader_unread(watch->reader), 0, basis->data, basis->size};
+    error = names_refresh(&stream->names, stream->api->options.gossip);
+    if (error < 0 || !(shared = shared_lines_find(stream, name, &size)))
+        return error;
+    text_add_bytes(ret_line, shared, size);
+    reader_pass_own(watch->reader);
+    stream->needs_from = host_reader_unread(watch->reader);
+    return 1;
+}
+
+static int count_line(struct api_watch *watch, int result)
+{
+    watch->has_passed = false;
+    watch->beyond = 0;
+    watch->left--;
+    return result;
+}
+
 static int next_event(struct api_stream *stream, struct text *ret_line)
 {
     struct api_watch *watch = (struct api_watch *)stream;
+    size_t start = ret_line->size;
+    uint8_t basis[BASIS_MAX];
     struct gossip_event event;
 
-    if (watch->left == 0 || stream->api->ends)
+    stream->due_ms = watch->beat_ms;
+    if (watch->left == 0)
         return 0;
+    if (stream->api->ends)
+        return watch->has_passed ? add_passed(watch, ret_line) : 0;
     for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
         const char *key = host_reader_notes(watch->reader)->key;
-        int found;
+        struct line_name name = {.basis = NULL};
+        int found = skip(watch);
 
+        stream->needs_from = host_reader_unread(watch->reader);
+        if (found < 0)
+            return found;
+        if (found == SKIPPED_SOME)
+            break;
+        if (found == SKIPPED_TO_OWN &&
+            (found = add_shared(watch, &(struct writer){basis, sizeof(basis), 0, false}, &name,
+                                ret_line)) != 0)
+            return count_line(watch, found);
         if (is_mark_due(watch))
             return add_mark(watch, ret_line);
         found = step(watch, &event);
@@ -334,10 +415,9 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
              (!*key || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0)))
             continue;
         found = add_line(watch, &event, *key ? key : NULL, ret_line);
-        watch->has_passed = false;
-        watch->beyond = 0;
-        watch->left--;
-        return found;
+        if (found > 0 && name.basis && !ret_line->failed)
+            shared_lines_add(stream, &name, ret_line->data + start, ret_line->size - start);
+        return count_line(watch, found);
     }
     watch->looked = 0;
     return API_STREAM_AGAIN;
@@ -373,6 +453,7 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     watch->is_strict = api_is_set(request, "strict");
     if (api_is_set(request, "heartbeat"))
         watch->stream.due_ms = now_ms() + HEARTBEAT_MS;
+    watch->beat_ms = watch->stream.due_ms;
     watch->all = api_is_set(request, "all");
     watch->senders = api_is_set(request, "senders");
     watch->cursors = api_is_set(request, "cursors");
