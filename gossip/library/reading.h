@@ -25,6 +25,7 @@ struct gossip_reader {
     bool is_at_missed;  /* The event in copy stands for a write that it has missed. */
     struct read_originals originals;
     struct survey survey;
+    bool prefetches; /* Its view is listing, and is the one that may take the memory for that. */
     struct event_copy copy;
     struct gossip_vclock clock;
     struct event_notes notes;
@@ -40,5 +41,9 @@ int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock
 
 /* Makes values_go_to() show the values as of those events. NOMEM. */
 int values_set_back(struct gossip_values *values, const struct gossip_reader *reader);
+
+/* Like values_go_on() for a sorted listing, but faster for a long one (values/prefetch.h). It takes
+ * some megabytes, and stops at steps that show nothing. */
+int values_go_on_prefetching(struct gossip_values *values);
 
 #endif

@@ -13,6 +13,7 @@
 #include "gossip/values/deferred.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
+#include "gossip/values/prefetch.h"
 #include "gossip/values/siblings.h"
 
 /* The sizes of the structs in their first release, which are the least that a caller may pass. */
@@ -44,6 +45,7 @@ struct gossip_values {
     bool defers;
     bool has_walked; /* We have been through the whole index, and only deferred keys are left. */
     struct deferred deferred;
+    struct prefetch prefetch;
 };
 
 void gossip_values_close(struct gossip_values *values)
@@ -55,6 +57,7 @@ void gossip_values_close(struct gossip_values *values)
     event_copy_clear(&values->copy);
     kept_event_clear(&values->kept);
     deferred_clear(&values->deferred);
+    prefetch_clear(&values->prefetch);
     free(values->context);
     free(values);
 }
@@ -141,12 +144,11 @@ static int read_deferred_key(struct gossip_values *values)
     return error < 0 ? error : 1;
 }
 
-/* Reads the next key with the prefix. Returns 1, or 0 if there is none. */
-static int read_next_key(struct gossip_values *values)
+/* Finds the next key with the prefix. Returns 1, or 0 if there is none. */
+static int find_next_key(struct gossip_values *values, char key[GOSSIP_VALUE_KEY_MAX + 1])
 {
     struct gossip_node *node = values->gossip->node;
     bool has_begun = strcmp(values->key, values->prefix) >= 0;
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
     /* The node may have been rebuilt since the last call, with an index that is not open yet. */
     int found = key_index_prepare(node);
 
@@ -157,17 +159,30 @@ static int read_next_key(struct gossip_values *values)
         found = key_index_next_key(node, has_begun ? values->key : values->prefix, has_begun, key);
     if (found > 0 && values->skips)
         found = key_index_skip_deleted(node, values->delivery, key);
-    if (found <= 0)
-        return found;
-    if (strncmp(key, values->prefix, strlen(values->prefix)) != 0)
-        return 0;
-    if (values->defers && (found = defer_key(values, key)) != 0)
-        return found;
-    found = read_key(values, key);
-    if (found >= 0 && values->puts == 0 && values->skips && values->delivery == node->delivery &&
+    return found <= 0 ? found : strncmp(key, values->prefix, strlen(values->prefix)) == 0;
+}
+
+/* A listing has read a key with this result. If it has no value, later ones can skip it. Returns 1.
+ */
+static int note_listed(struct gossip_values *values, int error)
+{
+    struct gossip_node *node = values->gossip->node;
+
+    if (error >= 0 && values->puts == 0 && values->skips && values->delivery == node->delivery &&
         gossip_vclock_covers(&values->clock, &node->have))
-        found = key_index_note_deleted(node, key);
-    return found < 0 ? found : 1;
+        error = key_index_note_deleted(node, values->key);
+    return error < 0 ? error : 1;
+}
+
+/* Reads the next key with the prefix. Returns 1, or 0 if there is none. */
+static int read_next_key(struct gossip_values *values)
+{
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    int found = find_next_key(values, key);
+
+    if (found <= 0 || (values->defers && (found = defer_key(values, key)) != 0))
+        return found;
+    return note_listed(values, read_key(values, key));
 }
 
 static bool is_valid(const struct gossip_query *query)
@@ -337,6 +352,73 @@ int values_go_on(struct gossip_values *values, bool is_unsorted)
     if (error >= 0 && !values->has_walked)
         error = read_next_key(values);
     return error != 0 ? error : read_deferred_key(values);
+}
+
+/* Shows no key, unless it finds one that nothing can be prefetched for while none waits. */
+static int collect_keys(struct gossip_values *values)
+{
+    enum { AT_ONCE = 8 };
+    struct gossip_node *node = values->gossip->node;
+    struct prefetch *prefetch = &values->prefetch;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+
+    for (unsigned i = 0; i < AT_ONCE; i++) {
+        struct gossip_dot dot;
+        int found = prefetch_is_full(prefetch) ? 0 : find_next_key(values, key);
+
+        if (found == 0 && prefetch->count > 0 && (found = prefetch_read(node, prefetch)) >= 0)
+            break;
+        if (found <= 0)
+            return found;
+        found = siblings_find_sole(node, key, &values->clock, &dot);
+        if (found == 0 && prefetch->count == 0)
+            return note_listed(values, read_key(values, key));
+        if (found >= 0)
+            found = prefetch_add(prefetch, key, found ? dot : (struct gossip_dot){0});
+        if (found < 0)
+            return found;
+        memcpy(values->key, key, strlen(key) + 1);
+    }
+    return 1;
+}
+
+static int read_prefetched_key(struct gossip_values *values)
+{
+    struct gossip_node *node = values->gossip->node;
+    struct prefetch *prefetch = &values->prefetch;
+    const struct prefetched *item = &prefetch->items[prefetch->used];
+    struct gossip_record record;
+    int result = key_index_prepare(node);
+
+    if (result >= 0 && prefetch_get(node, item, &record))
+        result =
+            take_key(values, item->key,
+                     siblings_of_sole(node, item->key, &values->clock, &record, &values->siblings));
+    else if (result >= 0 && (result = key_index_read_ahead(node, item->key, values->listed)) >= 0)
+        result = read_key(values, item->key);
+    result = note_listed(values, result);
+    if (result > 0 && ++prefetch->used == prefetch->count)
+        prefetch_clear(prefetch);
+    return result;
+}
+
+int values_go_on_prefetching(struct gossip_values *values)
+{
+    struct prefetch *prefetch = &values->prefetch;
+    int error = stay(values);
+
+    values->siblings.count = 0;
+    if (error < 0)
+        return error;
+    if (values->listed < values->gossip->index_every / 16)
+        return read_next_key(
+            values); /* A short listing needs no memory, and has its first keys at once. */
+    if (prefetch->order == NULL)
+        return collect_keys(values);
+    if (prefetch->read == prefetch->count)
+        return read_prefetched_key(values);
+    error = prefetch_read(values->gossip->node, prefetch);
+    return error < 0 ? error : 1;
 }
 
 int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery)

@@ -197,6 +197,19 @@ static int open_round(struct gossip_view *view)
     return error < 0 ? error : values_set_back(view->before, view->reader);
 }
 
+/* Kept values are stored by key, so a store that has mostly those gains nothing. */
+static bool may_prefetch(const struct gossip_view *view)
+{
+    const struct gossip *gossip = view->reader->gossip;
+    const struct floor_marks *marks = &gossip->node->floor.marks;
+
+    for (const struct gossip_reader *other = gossip->readers; other != NULL; other = other->next) {
+        if (other != view->reader && other->prefetches)
+            return false;
+    }
+    return !view->is_unsorted && marks->kept <= (gossip->node->delivery - marks->passed) / 4;
+}
+
 static int begin_listing(struct gossip_view *view, struct gossip_change *change)
 {
     int error = open_round(view);
@@ -210,6 +223,7 @@ static int begin_listing(struct gossip_view *view, struct gossip_change *change)
     if (error < 0)
         return error;
     view->phase = PHASE_LISTING;
+    view->reader->prefetches = may_prefetch(view);
     change->kind = GOSSIP_CHANGE_RESET;
     return 1;
 }
@@ -243,6 +257,7 @@ static int end_round(struct gossip_view *view, struct gossip_change *change)
     if (error < 0)
         return error;
     view->phase = PHASE_CURRENT;
+    view->reader->prefetches = false;
     write_cursor(view, view->end);
     change->kind = GOSSIP_CHANGE_CURRENT;
     change->cursor = view->cursor;
@@ -280,7 +295,8 @@ static int show_key(struct gossip_view *view, struct gossip_change *change)
 
 static int find_listed(struct gossip_view *view, struct gossip_change *change)
 {
-    int found = values_go_on(view->values, view->is_unsorted);
+    int found = view->reader->prefetches ? values_go_on_prefetching(view->values)
+                                         : values_go_on(view->values, view->is_unsorted);
 
     view->has_key = found > 0;
     if (found == 0)

@@ -114,12 +114,45 @@ GUARD(prefix_may_be_longer_than_a_glance)
     gossip_view_close(view);
 }
 
+/* Neither later writes nor pruning change what a listing shows of the events that it has copied. */
+GUARD(long_listing_is_sorted_and_whole)
+{
+    enum { KEYS = 2000 };
+    struct gossip_change change = {.size = sizeof(change)};
+    char last[GOSSIP_VALUE_KEY_MAX + 1] = "";
+    struct gossip_view *view;
+    unsigned count = 0;
+
+    halt(2);
+    put_many(n1, "k", KEYS, KEYS, 2);
+    erase(n1, "k800");
+    put(n2, "k700");
+    carry(n2, n1, MESSAGE_PART);
+    commit(n1);
+    view = open_view("k", NULL);
+    while (gossip_view_next(view, &change) == 1 && change.kind != GOSSIP_CHANGE_CURRENT) {
+        if (change.kind != GOSSIP_CHANGE_KEY)
+            continue;
+        assert_true(strcmp(last, change.key) < 0);
+        snprintf(last, sizeof(last), "%s", change.key);
+        assert_true(strcmp(last, "k700") == 0 ? change.count == 2 : change.data_size == 2);
+        if (++count == KEYS - 500) {
+            put(n1, "k999");
+            prune_all_but(n1, KEYS - 600);
+        }
+    }
+    assert_int_equal(count, KEYS - 1);
+    assert_int_equal(drain(view), 1);
+    gossip_view_close(view);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(many_views_read_other_keys_once),
         GUARD_TEST(readers_far_behind_read_their_own_keys),
         GUARD_TEST(prefix_may_be_longer_than_a_glance),
+        GUARD_TEST(long_listing_is_sorted_and_whole),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
