@@ -99,6 +99,14 @@ class Bench(unittest.TestCase):
         self.assertRegex(tables, r"when pruned, ms +\d")
         self.assert_nothing_is_left()
 
+    def test_everyday_work_against_another_build(self) -> None:
+        with self.start("--against", BUILD, "everyday") as process:
+            tables, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        for row in "100 views show", "during a catch-up", "by prefix", "verify":
+            self.assertRegex(tables, row + r".*\d of the other build")
+        self.assert_nothing_is_left()
+
     def test_long_history(self) -> None:
         done = subprocess.run([sys.executable, ROOT / "tests/benchmarks/history.py", BUILD, "1000",
                                "--tries", "1"], capture_output=True, text=True, check=False,

@@ -39,9 +39,9 @@ def batches(nodes: Gossip, keys: int, time_ms: int) -> tuple[float, float]:
     return batched / singly, nodes.load("gets", 1, 0, keys, time_ms)["per_second"] / gets
 
 
-def view_ms(nodes: Cluster, keys: int) -> float:
+def view_ms(nodes: Cluster, keys: int, work: str = "list") -> float:
     """The second of two, so that the files are in the kernel's cache."""
-    return [nodes.load("list", 1, 0, keys, 0) for _ in range(2)][1]["p50_ms"]
+    return [nodes.load(work, 1, 0, keys, 0) for _ in range(2)][1]["p50_ms"]
 
 
 def pruning(node: Gossip) -> tuple[float, float]:

@@ -80,12 +80,16 @@ class Cluster(contextlib.ExitStack):
         """The system's own command that prints a value; empty if it has none."""
         return []
 
+    def load_at(self, node: int, *words: object) -> dict[str, float]:
+        figures: dict[str, float] = json.loads(run(
+            self.programs / "benchmark_load", self.protocol, self.address(node), *words,
+            directory=self.directory))
+        return figures
+
     def load(self, work: str, clients: int, first: int, count: int, time_ms: int,
              *more: str) -> dict[str, float]:
-        figures: dict[str, float] = json.loads(run(
-            self.programs / "benchmark_load", self.protocol, self.address(self.leader), work,
-            clients, first, count, time_ms, *more, directory=self.directory))
-        if work not in ("get", "gets", "list"):
+        figures = self.load_at(self.leader, work, clients, first, count, time_ms, *more)
+        if work not in ("get", "gets", "list", "sorted"):
             self.settle()
         return figures
 

@@ -10,6 +10,12 @@
  * get     reads random ones of these keys for that time
  * gets    the same, with as many keys in a request as for fill
  * list    reads all of them with one request
+ * sorted  the same, in the order of the keys
+ * probe   reads the last of them every 2 ms, until it is there
+ * beside-views, beside-watches
+ *         the same as copied, while 100 such streams follow other keys
+ * to-views, to-watches
+ *         the same with keys that they follow, until each has shown all; none may exist before
  * watch   writes keys, about so many milliseconds apart, each until the watched node shows it
  *
  * ADDRESS is the path of a socket, or a port of 127.0.0.1. Keys come in random order.
@@ -25,6 +31,7 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,6 +40,7 @@
 #include "gossip/base/splitmix.h"
 
 enum { LETTERS = 65536, CLIENTS_MAX = 256, PUTS_MAX = 1000, PATIENCE_S = 30, SETTLE_US = 200000 };
+enum { FOLLOWERS = 100, PROBE_US = 2000 };
 
 struct client {
     struct link link;
@@ -44,6 +52,7 @@ struct load {
     const struct protocol *protocol;
     bool reads;
     bool is_copied;
+    char prefix; /* Of the keys that are put. */
     size_t at_once;
     uint64_t first;
     uint64_t count;
@@ -166,7 +175,7 @@ static bool ask(struct load *load, struct client *client)
             load->protocol->get_many(&client->link, pairs, load->at_once);
     } else {
         for (size_t i = 0; i < load->at_once; i++)
-            make_pair(load, 'k', load->first + load->sent + i, &pairs[i]);
+            make_pair(load, load->prefix, load->first + load->sent + i, &pairs[i]);
         load->protocol->put(&client->link, pairs, load->at_once, load->is_copied);
     }
     load->sent += load->at_once;
@@ -266,8 +275,123 @@ static double run_watch(struct load *load, const char *address, const char *watc
     return now() - began;
 }
 
+static void drop_parsed(struct link *link)
+{
+    link->in.size -= link->at;
+    memmove(link->in.data, link->in.data + link->at, link->in.size + 1);
+    link->at = 0;
+}
+
+/* Reads from a stream, and returns how many keys have come. It keeps the beginning of a key. */
+static uint64_t count_keys(const struct load *load, struct client *follower)
+{
+    struct text *answer = &follower->link.answer;
+    uint64_t count = 0;
+    const char *end;
+
+    need(!has_answer(load, follower), "a stream has ended", &follower->link);
+    drop_parsed(&follower->link);
+    if (answer->size < KEY_SIZE)
+        return 0;
+    end = answer->data + answer->size - (KEY_SIZE - 1);
+    for (const char *at = answer->data; (at = memchr(at + 1, '/', (size_t)(end - at))) != NULL;)
+        count += at[-1] == 'w' && strspn(at + 1, "0123456789abcdef") >= KEY_SIZE - 2;
+    memmove(answer->data, end, KEY_SIZE);
+    answer->size = KEY_SIZE - 1;
+    return count;
+}
+
+static void follow(const struct load *load, struct client followers[FOLLOWERS])
+{
+    struct epoll_event events[FOLLOWERS];
+    uint64_t counts[FOLLOWERS] = {0};
+    int epoll = epoll_create1(0);
+
+    for (uint32_t i = 0; i < FOLLOWERS; i++)
+        need(epoll_ctl(epoll, EPOLL_CTL_ADD, followers[i].link.descriptor,
+                       &(struct epoll_event){.events = EPOLLIN, .data.u32 = i}) == 0,
+             "cannot watch a connection", NULL);
+    for (uint64_t total = 0; total < FOLLOWERS * load->count;) {
+        int ready = epoll_wait(epoll, events, FOLLOWERS, PATIENCE_S * 1000);
+
+        need(ready != 0, "a stream lacks keys", NULL);
+        for (int i = 0; i < ready; i++) {
+            uint64_t count = count_keys(load, &followers[events[i].data.u32]);
+
+            counts[events[i].data.u32] += count;
+            need(counts[events[i].data.u32] <= load->count, "a stream has too many keys", NULL);
+            total += count;
+        }
+    }
+}
+
+/* Another process reads the streams, so that they do not hold the writers up. */
+static double run_followed(struct load *load, const char *address, size_t clients, const char *work)
+{
+    static struct client followers[FOLLOWERS];
+    double seconds;
+    pid_t reader;
+    int status;
+
+    need(load->protocol->watch_events != NULL, "this system has no such request", NULL);
+    load->is_copied = true;
+    load->prefix = strncmp(work, "to-", 3) == 0 ? 'w' : 'k';
+    for (unsigned i = 0; i < FOLLOWERS; i++) {
+        dial(load, address, i, &followers[i].link);
+        (strstr(work, "views") ? load->protocol->watch
+                               : load->protocol->watch_events)(&followers[i].link);
+        flush(&followers[i].link);
+        /* The head of an answer shows that the stream is open; after a greeting, only data does. */
+        do
+            need(!has_answer(load, &followers[i]), "a stream has ended", &followers[i].link);
+        while (load->protocol->greet && followers[i].link.answer.size == 0);
+    }
+    reader = fork();
+    need(reader >= 0, "cannot start a process", NULL);
+    if (reader == 0) {
+        if (load->prefix == 'w')
+            follow(load, followers);
+        _exit(0);
+    }
+    seconds = run_clients(load, address, clients, 0);
+    seconds -= now();
+    need(waitpid(reader, &status, 0) == reader && status == 0, "the streams have failed", NULL);
+    seconds += now();
+    for (unsigned i = 0; i < FOLLOWERS; i++)
+        hang_up(&followers[i].link);
+    return seconds;
+}
+
+/* An answer without the value may be a refusal, as 404 is. */
+static double run_probe(struct load *load, const char *address)
+{
+    double began = now();
+    struct link link;
+    struct pair pair;
+
+    make_pair(load, 'k', load->first + load->count - 1, &pair);
+    dial(load, address, 0, &link);
+    while (link.answer.size == 0 ||
+           !memmem(link.answer.data, link.answer.size, pair.value, VALUE_SIZE)) {
+        double asked = now();
+
+        need(asked - began < 4 * PATIENCE_S, "the value does not come", &link);
+        link.answer.size = 0;
+        load->protocol->get(&link, pair.key);
+        do {
+            flush(&link);
+            receive(&link);
+        } while (!load->protocol->parse(&link));
+        note_time(load, asked);
+        load->sent++;
+        usleep(PROBE_US);
+    }
+    hang_up(&link);
+    return now() - began;
+}
+
 /* Keeps only a byte of the answer, so that the client's memory is not measured. */
-static double run_list(struct load *load, const char *address)
+static double run_list(struct load *load, const char *address, bool is_sorted)
 {
     struct client reader = {.value = NULL};
     struct link *link = &reader.link;
@@ -275,14 +399,12 @@ static double run_list(struct load *load, const char *address)
 
     dial(load, address, 0, link);
     reader.began = now();
-    load->protocol->list(link);
+    load->protocol->list(link, is_sorted);
     flush(link);
     while (!has_answer(load, &reader)) {
         size += link->answer.size - (link->answer.size > 0);
         link->answer.size = link->answer.size > 0;
-        link->in.size -= link->at;
-        memmove(link->in.data, link->in.data + link->at, link->in.size + 1);
-        link->at = 0;
+        drop_parsed(link);
     }
     note_time(load, reader.began);
     need(size + link->answer.size > load->count * (KEY_SIZE + VALUE_SIZE), "values are missing",
@@ -300,9 +422,10 @@ static int by_size(const void *a, const void *b)
 int main(int argc, char **argv)
 {
     static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-    static struct load load = {.lots = {1}};
+    static struct load load = {.prefix = 'k', .lots = {1}};
     size_t clients = argc > 7 ? strtoul(argv[4], NULL, 10) : 0;
     double seconds = argc > 7 ? strtod(argv[7], NULL) / 1000 : 0;
+    bool lists = argc > 7 && (strcmp(argv[3], "list") == 0 || strcmp(argv[3], "sorted") == 0);
 
     load.protocol = argc > 7 ? protocol_find(argv[1]) : NULL;
     need(load.protocol && clients > 0 && clients <= CLIENTS_MAX &&
@@ -312,7 +435,7 @@ int main(int argc, char **argv)
     load.is_copied = strcmp(argv[3], "copied") == 0;
     load.at_once =
         strcmp(argv[3], "fill") == 0 || strcmp(argv[3], "gets") == 0 ? load.protocol->puts_max : 1;
-    need((load.protocol->list || strcmp(argv[3], "list") != 0) &&
+    need((load.protocol->list || !lists) &&
              (load.protocol->get_many || strcmp(argv[3], "gets") != 0),
          "this system has no such request", NULL);
     load.first = strtoull(argv[5], NULL, 10);
@@ -320,13 +443,16 @@ int main(int argc, char **argv)
     need(load.count > 0 && (seconds > 0 || !load.reads), "there must be keys, and an end", NULL);
     for (size_t i = 0; i < sizeof(load.letters); i++)
         load.letters[i] = letters[splitmix_below(&load.lots, sizeof(letters) - 1)];
-    seconds = argc == 9                      ? run_watch(&load, argv[2], argv[8], seconds)
-              : strcmp(argv[3], "list") == 0 ? run_list(&load, argv[2])
-                                             : run_clients(&load, argv[2], clients, seconds);
+    seconds = argc == 9 ? run_watch(&load, argv[2], argv[8], seconds)
+              : lists   ? run_list(&load, argv[2], strcmp(argv[3], "sorted") == 0)
+              : strcmp(argv[3], "probe") == 0 ? run_probe(&load, argv[2])
+              : strchr(argv[3], '-')          ? run_followed(&load, argv[2], clients, argv[3])
+                                              : run_clients(&load, argv[2], clients, seconds);
     need(load.time_count > 0, "no request was answered", NULL);
     qsort(load.times, load.time_count, sizeof(*load.times), by_size);
-    printf("{\"count\":%" PRIu64 ",\"per_second\":%.1f,\"p50_ms\":%.4f,\"p99_ms\":%.4f}\n",
+    printf("{\"count\":%" PRIu64
+           ",\"per_second\":%.1f,\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"max_ms\":%.4f}\n",
            load.sent, (double)load.sent / seconds, load.times[load.time_count / 2] * 1e3,
-           load.times[load.time_count * 99 / 100] * 1e3);
+           load.times[load.time_count * 99 / 100] * 1e3, load.times[load.time_count - 1] * 1e3);
     return 0;
 }

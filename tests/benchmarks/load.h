@@ -40,9 +40,11 @@ struct protocol {
     void (*watch)(struct link *link); /* The keys that begin with "w/". */
     /* Moves what has come from in to answer. Returns whether that is whole now. */
     bool (*parse)(struct link *link);
-    /* These may be NULL. The second asks for all keys that begin with "k/", in any order. */
+    /* These may be NULL. The second asks for all keys that begin with "k/", sorted or in any order.
+     * The third is like watch, for a system that also has a stream of events. */
     void (*get_many)(struct link *link, const struct pair *pairs, size_t count);
-    void (*list)(struct link *link);
+    void (*list)(struct link *link, bool is_sorted);
+    void (*watch_events)(struct link *link);
 };
 
 /* NULL if there is none of this name. */

@@ -58,9 +58,15 @@ static void gossip_get_many(struct link *link, const struct pair *pairs, size_t 
     }
 }
 
-static void gossip_list(struct link *link)
+static void gossip_list(struct link *link, bool is_sorted)
 {
-    text_add(&link->out, "GET /v1/view?prefix=k/&dump=1&unsorted=1 HTTP/1.1\r\nHost: n\r\n\r\n");
+    text_print(&link->out, "GET /v1/view?prefix=k/&dump=1%s HTTP/1.1\r\nHost: n\r\n\r\n",
+               is_sorted ? "" : "&unsorted=1");
+}
+
+static void gossip_watch_events(struct link *link)
+{
+    text_add(&link->out, "GET /v1/watch?key=w/&after=now HTTP/1.1\r\nHost: n\r\n\r\n");
 }
 
 static bool parse_chunks(struct link *link)
@@ -194,10 +200,11 @@ static void etcd_get(struct link *link, const char *key)
     call(link, "/etcdserverpb.KV/Range", &range, END_STREAM);
 }
 
-static void etcd_list(struct link *link)
+static void etcd_list(struct link *link, bool is_sorted)
 {
     struct text range = {0};
 
+    (void)is_sorted;
     add_field(&range, 1, "k/", 2);
     add_field(&range, 2, "k0", 2);
     text_add(&range, "\x38\x01");
@@ -369,8 +376,9 @@ const struct protocol *protocol_find(const char *name)
 {
     static const struct protocol protocols[] = {
         {"gossip", NULL, gossip_put, 1000, gossip_get, gossip_watch, gossip_parse, gossip_get_many,
-         gossip_list},
-        {"etcd", etcd_greet, etcd_put, 50, etcd_get, etcd_watch, etcd_parse, NULL, etcd_list},
+         gossip_list, .watch_events = gossip_watch_events},
+        {"etcd", etcd_greet, etcd_put, 50, etcd_get, etcd_watch, etcd_parse, NULL, etcd_list,
+         .watch_events = etcd_watch},
         {"nats", nats_greet, nats_put, 1, nats_get, nats_watch, nats_parse, NULL, NULL},
         {"redis", NULL, redis_put, 1, redis_get, redis_watch, redis_parse, NULL, NULL},
     };

@@ -12,6 +12,7 @@ from pathlib import Path
 import bulk
 import cluster
 import crowd
+import everyday
 import jetstream
 import links
 import redis_streams
@@ -67,6 +68,7 @@ class Part:
 
 
 GOSSIP = "gossip"
+OTHER_BUILD = "the other build"
 
 # By the names that cluster.py gives them.
 CLUSTER_COLUMNS = {
@@ -80,8 +82,25 @@ CLUSTER_COLUMNS = {
     "memory": Column("memory", "MiB", "etcd"),
 }
 
+# By the names that everyday.py gives them.
+EVERYDAY_COLUMNS = {
+    "beside-watches": Column("puts beside 100 watches of another prefix", "puts/s", "etcd"),
+    "beside-views": Column("puts beside 100 views of another prefix", "puts/s", "etcd"),
+    "to-watches": Column("puts that 100 watches show", "puts/s", "etcd"),
+    "to-views": Column("puts that 100 views show", "puts/s", "etcd"),
+    "wait": Column("longest wait of a get during a catch-up", "ms", "etcd"),
+    "sorted": Column("sorted view of 100,000 values", "ms", "etcd"),
+    "memory": Column("most memory with these values and 100 views", "MiB", "etcd"),
+    "delete": Column("deleting 20,000 keys by prefix", "s", "etcd"),
+    "delete to load": Column("the same", "times the time of loading them"),
+    "delete written": Column("written for that", "MB", "etcd"),
+    "prune written": Column("written to prune 100,000 puts of 10,000 keys", "MB", "etcd"),
+    "verify": Column("verify of a pruned store", "times that of the unpruned one"),
+}
+
 PARTS = {
     "cluster": Part("Clusters of three", list(CLUSTER_COLUMNS.values())),
+    "everyday": Part("Everyday work", list(EVERYDAY_COLUMNS.values())),
     "bulk": Part("Many values", [
         Column("view of 100,000 values, unsorted", "ms", "etcd"),
         Column("the same when pruned", "ms", "etcd"),
@@ -219,6 +238,19 @@ def of_cluster(kind: type[cluster.Cluster], **packages: str) -> Callable[[Contex
             node = context.kept.node(kind, context.programs, context.sizes)
             figures["many keys"] = node.gets(context.sizes.keys, context.sizes.work_ms)
         return [figures.get(name) for name in CLUSTER_COLUMNS]
+    return measure
+
+
+def of_everyday(kind: type[cluster.Cluster], **packages: str) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        figures: everyday.Named = {}
+        for program, package in packages.items():
+            need(program, package)
+        for work in everyday.WORKS:
+            with kind(context.programs, context.place(work.__name__)) as nodes:
+                nodes.start()
+                figures |= work(nodes, context.sizes.shared_keys)
+        return [figures.get(name) for name in EVERYDAY_COLUMNS]
     return measure
 
 
@@ -390,6 +422,9 @@ MEASURES = [
     Measure("cluster", "Redis",
             of_cluster(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"),
             "signatures; a promise that the replica has synced"),
+    Measure("everyday", GOSSIP, of_everyday(cluster.Gossip), "one order of all writes"),
+    Measure("everyday", "etcd", of_everyday(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
+            "signatures"),
     Measure("bulk", GOSSIP, gossip_bulk, "one order of all writes"),
     Measure("bulk", "etcd", etcd_bulk, "signatures"),
     Measure("wear", GOSSIP, gossip_wear),

@@ -11,7 +11,7 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from measures import GOSSIP, LIMIT, PARTS, Figures, Measure
+from measures import GOSSIP, LIMIT, OTHER_BUILD, PARTS, Figures, Measure
 
 SHARE = f"{GOSSIP}, of {LIMIT}"
 
@@ -57,16 +57,17 @@ def shares(rows: list[Row], index: int, other: str = LIMIT) -> list[float]:
     load beside them."""
     runs = {row.measure.system: [run[index] for run in row.runs] for row in rows}
     return [own / limit for own, limit in zip(runs.get(GOSSIP, []), runs.get(other, []))
-            if own is not None and limit is not None]
+            if own is not None and limit]
 
 
 def rivalry(part: str, rows: list[Row]) -> list[list[str]]:
     """A table with a line for each figure, and the node's ratio to that figure's rival."""
     lines = [["", *(row.measure.system for row in rows), f"{GOSSIP}'s ratio"]]
     for index, column in enumerate(PARTS[part].columns):
-        ratios = shares(rows, index, column.rival)
+        rival = OTHER_BUILD if rows[-1].measure.system == OTHER_BUILD else column.rival
+        ratios = shares(rows, index, rival)
         lines.append([f"{column.name}, {column.unit}", *(cell(row.column(index)) for row in rows),
-                      f"{statistics.median(ratios):.2f} of {column.rival}" if ratios else ""])
+                      f"{statistics.median(ratios):.2f} of {rival}" if ratios else ""])
     return lines
 
 
@@ -162,11 +163,11 @@ class Report:
         for part, rows in self.parts().items():
             title = PARTS[part].title
             lines += ["", f"### {title}", ""] if is_markdown else ["", title]
-            has_rivals = bool(PARTS[part].columns[0].rival)
+            has_rivals = bool(PARTS[part].columns[0].rival) or rows[-1].measure.system == OTHER_BUILD
             cells = (rivalry if has_rivals else table)(part, rows)
             lines += (markdown if is_markdown else text)(cells)
             notes = [f"- {row.measure.system}: without {row.measure.lacks}."
-                     for row in rows if has_rivals and not row.skipped]
+                     for row in rows if has_rivals and row.measure.lacks and not row.skipped]
             notes += [f"- {row.measure.system}: {row.skipped}." for row in rows if row.skipped]
             lines += ["", *notes] if notes and is_markdown else notes
         return "\n".join(lines)
