@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "cmd/server/api/state.h"
 #include "gossip/values.h"
 
 enum { LINE_SIZE = 4096 };
@@ -522,6 +523,26 @@ static void test_streams_together_show_what_each_shows_alone(void **state)
     destroy_world(world);
 }
 
+static void test_idle_time_finishes_a_count_of_keys(void **state)
+{
+    struct world *world = make_world("n1", "n2");
+    struct node *node = &world->nodes[0];
+    struct census *census = &node->api->census;
+
+    (void)state;
+    publish_text(node, "x");
+    write_key(node, "a", "1");
+    write_key(node, "b", "2");
+    write_key(node, "c", NULL);
+    assert_int_equal(api_count_timeout_ms(node->api), -1);
+    *census = (struct census){.so_far.keys = 1, .after = "a"}; /* A request ran out of time. */
+    while (api_count_timeout_ms(node->api) >= 0)
+        api_count(node->api);
+    assert_true(census->has_count);
+    assert_int_equal(census->count.keys, 2);
+    destroy_world(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -537,6 +558,7 @@ int main(void)
         cmocka_unit_test(test_wait_refusals),
         cmocka_unit_test(test_other_keys_wake_no_watch),
         cmocka_unit_test(test_streams_together_show_what_each_shows_alone),
+        cmocka_unit_test(test_idle_time_finishes_a_count_of_keys),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

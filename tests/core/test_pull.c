@@ -6,6 +6,7 @@
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receive.h"
 #include "gossip/sync/serve.h"
+#include "gossip/library/service.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 
@@ -226,6 +227,24 @@ GUARD(empty_pull_at_a_gap_hurries_no_exchange)
     }
 }
 
+/* Clients are served between two runs, so a catch-up must not fill one with many batches. */
+GUARD(run_ends_after_a_batch_with_many_events_of_peers)
+{
+    for (int catches_up = 0; is_case(catches_up, 2); catches_up++) {
+        struct gossip *gossip;
+        uint64_t ticket;
+
+        halt(2);
+        gossip = world_gossip(halted_world, 0);
+        for (unsigned i = 0; i <= GOSSIP_BATCH_INPUTS; i++)
+            OK(gossip_publish(gossip, "x", 1, &ticket));
+        n1->stats.delivered += catches_up ? 2000 : 0;
+        OK(gossip_run(gossip));
+        assert_int_equal(gossip->waiting > 0, catches_up);
+        assert_true(!catches_up || gossip_timeout_ms(gossip) == 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +256,7 @@ int main(void)
         GUARD_TEST(messages_that_take_long_share_one_limit),
         GUARD_TEST(only_an_evicted_key_gets_a_few_authors_without_a_seal),
         GUARD_TEST(empty_pull_at_a_gap_hurries_no_exchange),
+        GUARD_TEST(run_ends_after_a_batch_with_many_events_of_peers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

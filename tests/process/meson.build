@@ -9,6 +9,7 @@ scripts = {
   'cli_conditions': {'timeout': 600},
   'cli_config': {'quick': true},
   'cli_conventions': {'quick': true},
+  'cli_cost': {},
   'cli_dev': {'alone': true},
   'cli_events': {'timeout': 600, 'priority': 10},
   'cli_files': {'timeout': 600, 'priority': 10},
