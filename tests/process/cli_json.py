@@ -48,7 +48,7 @@ RUNNING = [
                    "lacks lacks_since version progress lacks_revocation removed"]),
     ("members", "", ["name key state self absent removed rights issuer expire_after_ms writes"] * 2),
     ("wait", "received n1:1", ["dot received_by indirect"]),
-    ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
+    ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor used_before used"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
                     "strangers restorable leaving datagrams counters budgets disk floor pruning renewals "
