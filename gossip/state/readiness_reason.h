@@ -9,7 +9,6 @@ enum readiness_reason {
     /* The node lacks values. */
     LACKING_PEER_AHEAD,
     LACKING_ONLY_STUCK_PEERS,
-    LACKING_MINORITY,
     LACKING_NEVER_FILLED,
     /* The last verdict stands. */
     UNDECIDED_PEER_AWAITED,

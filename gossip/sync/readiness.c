@@ -131,9 +131,7 @@ struct tally {
     size_t reached;
     size_t ahead;
     size_t stuck;
-    bool is_forked;            /* A stuck peer is on another side of a fork. */
-    struct gossip_dot differs; /* Where such a peer differs from us; seq 0: unknown. */
-    bool has_source;           /* We have reached a peer that has had all values. */
+    bool has_source;  /* We have reached a peer that has had all values. */
     bool has_elder;   /* An alive peer is past FILL_NEW, so the cluster existed before us. */
     bool has_witness; /* An alive peer passes is_believed(). */
     bool has_met;     /* This node has met a peer, in this run or an earlier one. */
@@ -151,13 +149,10 @@ static bool has_shown_floor(const struct gossip_node *node, const struct peer *p
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
 }
 
-/* Whether peer holds another branch of a fork that its owner may still mend. We allow 3 minutes, or
- * 30 if we are the owner. The limit keeps a lying peer from making us wait for ever. */
-static bool awaits_mending(const struct gossip_node *node, const struct peer *peer)
+static bool is_answering(const struct gossip_node *node, const struct peer *peer)
 {
-    uint64_t limit_ms = (holdings_differ_in_own(node, peer) ? 30 : 3) * (uint64_t)PATIENCE_MS;
-
-    return holdings_differ(node, peer) && node->now_ms - peer->holdings.differs_ms < limit_ms;
+    return peer->state == GOSSIP_PEER_ALIVE && !holdings_differ(node, peer) &&
+           lacks_gap(node, peer) != GOSSIP_GAP_FORKED;
 }
 
 /* Whether a bad link may explain why peer's events do not come. If exchanges with it get lost,
@@ -214,8 +209,6 @@ static struct peer_facts gather(const struct gossip_node *node, const struct pee
     if (facts.has_answered && !facts.is_reached) {
         facts.is_stuck = lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK;
         facts.showed_floor = has_shown_floor(node, peer);
-        facts.differs = holdings_differ(node, peer);
-        facts.awaits_mending = awaits_mending(node, peer);
         facts.has_lossy_link = may_be_unlucky(node, peer);
     }
     return facts;
@@ -237,8 +230,6 @@ enum peer_weight readiness_weigh(const struct peer_facts *peer)
     if (!peer->is_stuck || peer->showed_floor)
         return PEER_AHEAD;
     /* Its events have stopped coming. We go on waiting only if the cause is likely to pass. */
-    if (peer->differs)
-        return peer->awaits_mending ? PEER_AHEAD : PEER_STUCK;
     return peer->has_lossy_link ? PEER_AHEAD : PEER_STUCK;
 }
 
@@ -288,9 +279,6 @@ static void count_alive(const struct gossip_node *node, const struct peer *peer,
         break;
     case PEER_STUCK:
         tally->stuck++;
-        tally->is_forked |= facts->differs || lacks_gap(node, peer) == GOSSIP_GAP_FORKED;
-        if (facts->differs)
-            tally->differs = peer->holdings.differs;
         break;
     }
 }
@@ -313,7 +301,7 @@ static void survey_peer(struct gossip_node *node, struct peer *peer, struct tall
     enum peer_weight weight;
 
     count_member(node, peer, tally);
-    if (peer->stage == FILL_NEVER || peer->state != GOSSIP_PEER_ALIVE) {
+    if (peer->stage == FILL_NEVER || !is_answering(node, peer)) {
         time_wait(node, peer, PEER_IGNORED);
         return;
     }
@@ -413,45 +401,6 @@ static enum readiness_reason why_filled(const struct gossip_node *node, const st
     return tally->joins == 0 && is_only_member ? FILLED_ALONE : READINESS_NO_REASON;
 }
 
-/* The votes that a neighbour on our side of a fork brings: its own, and those of the distant
- * members that it reports to have our event at dot. */
-static size_t count_side(const struct gossip_node *node, const struct peer *neighbour,
-                         struct gossip_dot dot)
-{
-    size_t count = 1;
-
-    for (size_t i = 0; i < node->peers.current_count && !coverage_is_limited(neighbour); i++) {
-        const struct peer *member = node->peers.items[node->peers.current[i]];
-
-        if (member->stage == FILL_NEVER || !presence_is_reported(node, member))
-            continue;
-        count += member->reported.informant == neighbour->number &&
-                 gossip_vclock_get(&member->holdings.clock, dot.author) >= dot.seq;
-    }
-    return count;
-}
-
-/* Returns whether this node's side of a fork has over half of all members. No node sees all of the
- * other side, so it counts only its own. Brings the goals of the voters up to date. */
-static bool take_vote(struct gossip_node *node, const struct tally *tally)
-{
-    struct gossip_dot dot = tally->differs;
-    size_t ours = 1;
-
-    dot.seq = least(dot.seq, gossip_vclock_get(&node->have, dot.author));
-    for (size_t i = 0; i < node->peers.current_count && 2 * ours <= tally->members + 1; i++) {
-        struct peer *peer = node->peers.items[node->peers.current[i]];
-
-        if (peer->state != GOSSIP_PEER_ALIVE || peer->stage == FILL_NEVER)
-            continue;
-        if (!peer->in_step)
-            goals_review(node, peer);
-        if (is_reached(peer))
-            ours += count_side(node, peer, dot);
-    }
-    return 2 * ours > tally->members + 1;
-}
-
 /* Whether all members are heard, and none seems to have more than we do. In the worst case the
  * distant ones form a line, so the hops must reach past all of them. */
 static bool seems_drained(const struct gossip_node *node, const struct tally *tally)
@@ -531,8 +480,6 @@ static enum readiness_reason judge(struct gossip_node *node, const struct tally 
      * peers count only if we have reached no other peer. */
     if (tally->stuck > 0 && tally->reached == 0)
         return LACKING_ONLY_STUCK_PEERS;
-    if (tally->is_forked && !take_vote(node, tally))
-        return LACKING_MINORITY;
     if (must_await(&node->readiness, tally))
         return UNDECIDED_PEER_AWAITED;
     if (node->readiness.stage != FILL_DONE)
@@ -545,7 +492,6 @@ static enum supply supply_for(enum readiness_reason reason, enum supply before)
     switch (reason) {
     case LACKING_PEER_AHEAD:
     case LACKING_ONLY_STUCK_PEERS:
-    case LACKING_MINORITY:
     case LACKING_NEVER_FILLED:
         return SUPPLY_LACKING;
     case SO_FAR_ALONE:

@@ -33,12 +33,14 @@
  *
  * THE RULES
  *
- * A verdict has three steps: gather the facts about each alive peer, weigh each peer
+ * A node is ready if it can write, was once complete, and has what each answering peer had at its
+ * start. A peer on another branch of a fork counts as not answering.
+ *
+ * A verdict has three steps: gather the facts about each answering peer, weigh each peer
  * (readiness_weigh()), and judge the tally. Each verdict names its rule (enum readiness_reason).
  *
  *   1. While a peer is ahead of us, the node lacks values.
- *   2. A peer whose events never come is overruled by any peer that we have reached. If the cause
- *      is a fork, our side also needs over half of all members.
+ *   2. A peer whose events never come is overruled by any peer that we have reached.
  *   3. A peer that has not said what it has postpones the verdict, for a minute without progress.
  *   4. A node that has never had all values is ready only while it has nobody to ask.
  *   5. A node that has had them is ready when it has reached a peer, or when nobody has answered
@@ -52,7 +54,7 @@
 
 #include "gossip/state/state.h"
 
-/* What a verdict needs to know of one alive peer that keeps events. */
+/* What a verdict needs to know of one answering peer that keeps events. */
 struct peer_facts {
     bool is_limited_and_late; /* It is a limited member, and we started over a minute ago. */
     bool has_answered;        /* It has answered an exchange of this process, or is in step. */
@@ -62,10 +64,8 @@ struct peer_facts {
     bool showed_events; /* It has listed events that we still lack. */
 
     /* These matter only if it is not reached. */
-    bool is_stuck;       /* Its events have stopped coming: members/lacks.h. */
-    bool showed_floor;   /* It has pruned those events, and has shown us its floor. */
-    bool differs;        /* It holds another branch of a fork. */
-    bool awaits_mending; /* The owner of that fork may still mend it. */
+    bool is_stuck;     /* Its events have stopped coming: members/lacks.h. */
+    bool showed_floor; /* It has pruned those events, and has shown us its floor. */
     bool has_lossy_link;
 };
 

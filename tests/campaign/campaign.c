@@ -833,7 +833,6 @@ static const char *const floor_reasons[FLOOR_REASONS] = {
 static const char *const readiness_reasons[READINESS_REASONS] = {
     [LACKING_PEER_AHEAD] = "lacking, peer ahead",
     [LACKING_ONLY_STUCK_PEERS] = "lacking, only stuck peers",
-    [LACKING_MINORITY] = "lacking, minority",
     [LACKING_NEVER_FILLED] = "lacking, never filled",
     [UNDECIDED_PEER_AWAITED] = "undecided, peer awaited",
     [UNDECIDED_NO_ANSWER] = "undecided, no answer",

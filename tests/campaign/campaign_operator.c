@@ -342,8 +342,7 @@ bool operator_take_step(struct campaign *campaign)
     return false;
 }
 
-/* Whether two nodes hold or show different events under a name that counts at both. */
-static bool are_forked(struct world *world, unsigned first, unsigned second)
+bool operator_sees_fork(struct world *world, unsigned first, unsigned second)
 {
     const struct checker *checker = world->checker;
     const struct node_record *a = &checker->nodes[first];
@@ -358,7 +357,7 @@ static bool are_forked(struct world *world, unsigned first, unsigned second)
         if (checker_held_event(a, i, seq) != checker_held_event(b, i, seq))
             return true;
         /* A node that has pruned past a cut shows the hash of the cut's record. */
-        if (seq > 0 && author_have(x) == author_have(y) &&
+        if (seq > 0 && x != NULL && y != NULL && author_have(x) == author_have(y) &&
             memcmp(author_head(x), author_head(y), GOSSIP_HASH_SIZE) != 0)
             return true;
     }
@@ -373,7 +372,7 @@ void operator_choose_side(struct campaign *campaign)
     campaign->coverage.steps[STEP_CHOOSE_SIDE]++;
     for (unsigned i = 0; i < world->count; i++) {
         for (unsigned kept = 0; kept < i && world_takes_part(world, i); kept++) {
-            if (!world_takes_part(world, kept) || !are_forked(world, kept, i))
+            if (!world_takes_part(world, kept) || !operator_sees_fork(world, kept, i))
                 continue;
             world_retire(world, i);
             world_remove(world, i, first, true);

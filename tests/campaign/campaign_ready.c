@@ -1,4 +1,8 @@
-/* I15: a node says that it is ready when it can serve, and not before. */
+/*
+ * I15:
+ * A node is ready if it can write, was once complete, and has what each answering peer had at its
+ * start. A peer on another branch of a fork counts as not answering.
+ */
 #include "tests/campaign/campaign_state.h"
 
 #include <inttypes.h>
@@ -85,7 +89,8 @@ static bool judge_yes(struct campaign *campaign, unsigned number)
         unsigned other = world_find_key(world, peer->certificate.key);
         bool has_answered = peer->answers > 0 || peer->in_step; /* By an exchange of its own. */
         uint32_t event = peer->state == GOSSIP_PEER_ALIVE && has_answered && !peer->has_left &&
-                                 other != UINT_MAX && world_takes_part(world, other)
+                                 other != UINT_MAX && world_takes_part(world, other) &&
+                                 !operator_sees_fork(world, number, other)
                              ? find_lacking(campaign, number, other)
                              : HISTORY_NONE;
 

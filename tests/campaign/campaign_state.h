@@ -66,6 +66,9 @@ void operator_repeat(struct campaign *campaign);
 /* Takes one kind of step that the status of a node names. Returns whether there was any. */
 bool operator_take_step(struct campaign *campaign);
 
+/* Whether two running nodes hold or show different events under a name that counts at both. */
+bool operator_sees_fork(struct world *world, unsigned first, unsigned second);
+
 /* The step for the gap `forked`: keeps the side of the first member. */
 void operator_choose_side(struct campaign *campaign);
 
