@@ -754,6 +754,32 @@ unsigned checker_count_copies(const struct checker *checker, const struct node_r
     return count;
 }
 
+/* A second unnoticed restore can make the owner forget its copies. So each of its epochs that has
+ * forked can leave one. */
+static unsigned copies_allowed(const struct checker *checker, const struct history_event *event)
+{
+    unsigned forks = 0;
+
+    for (uint32_t i = 0; i < checker->history.author_count; i++)
+        forks += checker->history.authors[i].fork != 0 && checker_is_own(checker, event->node, i);
+    return forks > 1 ? forks : 1;
+}
+
+/* Whether node has pruned an event, and keeps no value of it for the owner to write again. */
+static bool has_left_no_value(const struct history *history, const struct node_record *node,
+                              uint32_t number)
+{
+    const struct history_event *event = &history->events[number];
+    bool is_value = event->key != NULL && event->payload != NULL;
+
+    for (uint32_t i = number + 1; i < history->event_count && is_value; i++)
+        is_value = !(event_set_has(&node->delivered, i) &&
+                     history_has_key(&history->events[i], event->key) &&
+                     counts_include(&history->events[i].claimed, event) &&
+                     history_before(history, number, i));
+    return event->is_pruned && checker_is_below(node, event) && !is_value;
+}
+
 void checker_reissues(struct checker *checker, const unsigned *nodes, size_t count)
 {
     struct history *history = &checker->history;
@@ -773,9 +799,10 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
                 continue;
             checker->stats.checks++;
             issues = checker_count_copies(checker, &checker->nodes[nodes[0]], event);
-            if (issues == 0 && checker_is_split(checker, event->author))
+            if (issues == 0 &&
+                (checker_is_split(checker, event->author) || has_left_no_value(history, node, j)))
                 checker->stats.excuses[EXCUSE_SPLIT] = true;
-            else if (issues != 1)
+            else if (issues == 0 || issues > copies_allowed(checker, event))
                 checker_report(checker, issues == 0 ? INVARIANT_DURABLE : INVARIANT_NO_REUSE,
                                "of an event that n%u holds behind a cut %u issues count\n  %s",
                                nodes[i] + 1, issues, checker_event_text(checker, j, text));
