@@ -295,6 +295,10 @@ static void put_floor(struct text *text, const char *field, const struct subject
     json_put_number(text, "taken", floor.taken);
     json_put_string(text, "gap", gap_words[floor.gap]);
     json_put_string(text, "gap_peer", has_gap ? member.name : NULL);
+    if (floor.gap == GOSSIP_GAP_TAKING) {
+        json_put_number(text, "transfer_bytes", host_transfer(subject->gossip).bytes);
+        json_put_number(text, "transfer_values", host_transfer(subject->gossip).values);
+    }
     json_close(text);
 }
 

@@ -182,7 +182,8 @@ static const char *gap_sentence(enum gossip_gap gap, bool is_limited)
         return "this node's store cannot take a floor: replace this node by a new one";
     case GOSSIP_GAP_UNSAVED:
         return "there is no room for its floor, or for the export of the events that the floor "
-               "would remove: make room in the node's directory, or raise --store-max";
+               "would remove: make room in the node's directory, or raise --store-max; after a "
+               "restart the node tries again at once";
     }
     return "";
 }
@@ -214,6 +215,12 @@ static void add_floor(const struct subject *subject, struct text *text)
                                               : "pruned events that this node lacks");
     colour_add_label(text, subject->colour, "");
     text_print(text, "%s\n", gap_sentence(floor.gap, member.writes != NULL));
+    if (floor.gap != GOSSIP_GAP_TAKING)
+        return;
+    colour_add_label(text, subject->colour, "transfer");
+    text_print(text, "%s so far, with %" PRIu64 " values\n",
+               units_write_size(host_transfer(subject->gossip).bytes).text,
+               host_transfer(subject->gossip).values);
 }
 
 static void add_overtaken(const struct subject *subject, struct text *text)

@@ -51,7 +51,7 @@ static const struct {
          "those that are gone. If none is left, start it without --join. If this lasts, look at "
          "`gossip status`"},
     [PROBLEM_STUCK] = {"stuck",
-                       "a member has events that do not arrive here; look at `gossip status`"},
+                       "events do not arrive here, or at a member; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",
                          "no node has heard a member for --unheard-after; look at `gossip status`"},
     [PROBLEM_TOO_OLD] = {"too-old", "the version of a member cannot catch up, past pruned events "
@@ -102,6 +102,7 @@ static void look_at_members(const struct subject *subject, bool has[PROBLEMS])
         if (subject_is_former(subject, i, &peer) || !health_of(subject, i, &health) ||
             !health_is_warning(subject, i, &health))
             continue;
+        has[PROBLEM_STUCK] |= health.progress == GOSSIP_PROGRESS_STUCK;
         has[PROBLEM_TOO_OLD] |= health.progress == GOSSIP_PROGRESS_TOO_OLD;
         has[PROBLEM_UNHEARD] |= health.progress == GOSSIP_PROGRESS_UNHEARD &&
                                 subject->unheard_ms != 0 && health.for_ms >= subject->unheard_ms;

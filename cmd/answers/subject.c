@@ -352,8 +352,11 @@ uint64_t subject_kept_for(const struct subject *subject, const struct gossip_mem
 #define SHOWN_FULL(cause, remedy)                                                                  \
     ((struct shown_full){cause, cause "; the event was not written", remedy})
 
+#define RAISE_LIMIT "raise the limit and restart (a share in % is measured only at a start)"
+
 struct shown_full subject_full(const struct subject *subject)
 {
+    struct gossip_health health = {.size = sizeof(health)};
     struct gossip_member self;
     struct gossip_room room;
 
@@ -371,24 +374,29 @@ struct shown_full subject_full(const struct subject *subject)
         subject_member(subject, gossip_peer_count(subject->gossip), &self) && self.writes)
         return SHOWN_FULL(
             "the store is at --store-max, and no unlimited member has confirmed its oldest event",
-            "let this node reach such a member, or raise the limit");
+            "let this node reach such a member, or " RAISE_LIMIT);
     if (room.kept == GOSSIP_KEPT_ONLY_COPY)
         return SHOWN_FULL("the store is at --store-max, and no other member has its oldest event",
-                          "bring another member back, or raise the limit");
+                          "bring another member back, or " RAISE_LIMIT);
     if (room.kept == GOSSIP_KEPT_BUSY || room.kept == GOSSIP_KEPT_UNSEALED)
         return SHOWN_FULL("the store is at --store-max, and cannot be pruned right now",
                           "try again in a moment");
     if (room.forks > room.values && room.values + room.forks >= room.limit / 8)
         return SHOWN_FULL("the store is at --store-max, and the events of a fork fill it",
-                          "start the node that has forked, or raise the limit; if you remove that "
+                          "start the node that has forked, or " RAISE_LIMIT "; if you remove that "
                           "node, its contested writes are lost");
     if (room.values < room.limit / 8)
         return SHOWN_FULL(
             "--store-max leaves no room beside values and other files",
-            "move other files out of the node's directory, write smaller events, or raise the "
-            "limit");
+            "move other files out of the node's directory, write smaller events, or " RAISE_LIMIT);
+    /* Deletes at other nodes come after the puts that do not fit here. */
+    if (gossip_health(subject->gossip, gossip_peer_count(subject->gossip), &health) == GOSSIP_OK &&
+        health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
+        return SHOWN_FULL("the store is at --store-max, values fill it, and more events wait",
+                          RAISE_LIMIT ", or delete values at another node and import the rest "
+                                      "here, as docs/how-to/present-values.md shows");
     return SHOWN_FULL("the store is at --store-max, and values fill it",
-                      "delete values, or raise the limit");
+                      "delete values, or " RAISE_LIMIT);
 }
 
 uint64_t subject_events_kept(const struct subject *subject)

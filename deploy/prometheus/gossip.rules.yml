@@ -56,7 +56,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          description: A member has events that do not arrive here. gossip status names them.
+          description: Events do not arrive here, or at a member, whose disk may be full. gossip status names the node.
       - alert: GossipBehind
         expr: gossip_progress{state="behind"} == 1
         for: 30m

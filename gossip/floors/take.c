@@ -457,13 +457,19 @@ static bool is_patch(const struct gossip_node *node)
     return (kept_taken(node).side & SIDE_PATCHED) != 0;
 }
 
-/* Returns 1 if we keep this event already, so that a patch needs nothing for it; else 0. */
-static int note_same(const struct gossip_node *node, struct take *take,
+/* Returns 1 if we keep this event already, so that a patch needs nothing for it; else 0. EXISTS if
+ * we keep another event under its dot, and neither a cut nor we as its owner mend that. Two nodes
+ * could otherwise swap their values, and never notice. */
+static int note_same(const struct gossip_node *node, struct take *take, const struct author *author,
                      const struct excerpt *excerpt)
 {
     struct kept_event own = {.place = take->place};
     int found = is_patch(node) ? kept_get(kept_of(node), &own) : 0;
 
+    if (found > 0 && memcmp(own.excerpt.hash, excerpt->hash, GOSSIP_HASH_SIZE) != 0 &&
+        !author_is_contested(author, excerpt->seq) &&
+        gossip_vclock_get(&take->own, author->stored.number) == 0)
+        found = GOSSIP_ERR_EXISTS;
     if (found > 0)
         found = memcmp(own.excerpt.hash, excerpt->hash, GOSSIP_HASH_SIZE) == 0 &&
                 (own.excerpt.seal != NULL || excerpt->seal == NULL);
@@ -504,7 +510,7 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
         if (error < 0)
             return error;
     }
-    stays = note_same(node, take, &excerpt);
+    stays = note_same(node, take, author, &excerpt);
     if (stays != 0)
         return stays < 0 ? stays : GOSSIP_OK;
     stays = excerpt.seq > author->stored.floor || item->kind == PAGE_COPY

@@ -13,8 +13,10 @@
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/goals.h"
 #include "gossip/sync/greet.h"
+#include "gossip/sync/readiness.h"
 
 /* Calls goals_pursue(). If that asks for an exchange, makes gossip_run() due at once. */
 static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
@@ -39,6 +41,14 @@ bool host_awaits(struct gossip *gossip, uint64_t until_ms)
         return false;
     gossip->deadline_ms = least(gossip->deadline_ms, until_ms);
     return true;
+}
+
+struct host_transfer host_transfer(const struct gossip *gossip)
+{
+    struct host_transfer transfer;
+
+    gap_progress(gossip->node, &transfer.values, &transfer.bytes);
+    return transfer;
 }
 
 uint64_t gossip_catch_up(struct gossip *gossip)
@@ -151,7 +161,7 @@ bool health_poll_values(struct gossip *gossip)
     }
     if (MUSEUM(READY_EARLY))
         return true;
-    return supply != SUPPLY_LACKING && !floor_is_taking(&node->floor);
+    return readiness_has_values(node);
 }
 
 static void judge_self(struct gossip *gossip, struct gossip_health *health)

@@ -92,6 +92,13 @@ uint64_t host_call_unheard(struct gossip *gossip);
  * gossip_run(). */
 bool host_awaits(struct gossip *gossip, uint64_t until_ms);
 
+/* How much has arrived of the floor that the node is taking. */
+struct host_transfer {
+    uint64_t values;
+    uint64_t bytes;
+};
+struct host_transfer host_transfer(const struct gossip *gossip);
+
 /* Whether this node has written faster than peers with its budgets take events; and whether its
  * epochs are the reason. */
 bool host_outruns_budget(struct gossip *gossip);

@@ -1,5 +1,8 @@
 #include "gossip/library/room.h"
 
+#include <stdlib.h>
+
+#include "gossip/base/least.h"
 #include "gossip/base/options.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/raise.h"
@@ -17,6 +20,11 @@ enum {
     PATIENCE_MS = 2000,
     /* Publications wait for room until this long after pruning last made progress. */
     WAIT_MS = 5000,
+    /* A full node tries to write this often even without a sign of room, since a little room may
+     * go unnoticed. A try can cost a megabyte of traffic. */
+    BLIND_TRY_MS = 15 * MINUTE_MS,
+    FLOOR_PAUSE_MAX_MS = 60 * MINUTE_MS,
+    BLOCKED_MS = 10000,
     SMALL_BATCH_BYTES = 65536,
     /* The most steps of pruning after one batch. Together they remove more than a batch can
      * bring. */
@@ -72,7 +80,6 @@ static void measure_others(struct gossip *gossip)
     if (saver != NULL && saver->ops->size >= sizeof(*saver->ops) && saver->ops->measure != NULL &&
         saver->ops->measure(saver, &bytes) >= 0)
         room->others = bytes;
-    room->others_ms = gossip->node->now_ms + gossip->options.period_ms;
     if (room->is_held)
         table_of(gossip)->ops->limit(table_of(gossip),
                                      limit == 0 ? 0 : 1 + less(limit - 1, room->others));
@@ -88,6 +95,7 @@ int room_start(struct gossip *gossip)
     gossip->room.is_held =
         floor_has_reserve(gossip->node) && (gossip->options.transport != NULL || limit != 0);
     gossip->room.is_due = gossip->room.is_held;
+    gossip->room.others_ms = gossip->node->now_ms + gossip->options.period_ms;
     if (gossip->room.is_held)
         measure_others(gossip);
     room_brief(gossip);
@@ -101,12 +109,20 @@ static bool lacks_floor(const struct gossip *gossip)
     const struct room *room = &gossip->room;
 
     return room->floor_falls > 0 &&
-           (room->is_limited ? room->wanted_ms : room->small_ms) > gossip->node->now_ms;
+           most(room->floor_ms, room->is_limited ? room->wanted_ms : room->small_ms) >
+               gossip->node->now_ms;
 }
 
 static bool lacks_room(const struct gossip *gossip)
 {
     return gossip->read_only || gossip->room.is_full || lacks_floor(gossip);
+}
+
+static bool is_waiting(const struct gossip *gossip)
+{
+    const struct room *room = &gossip->room;
+
+    return gossip->read_only || (room->floor_awaits_disk && room->floor_ms > gossip->node->now_ms);
 }
 
 void room_brief(struct gossip *gossip)
@@ -127,6 +143,7 @@ void room_brief(struct gossip *gossip)
                        .is_at_limit = room->is_full,
                        .lacks_floor = lacks_floor(gossip),
                        .is_jammed = room->is_jammed,
+                       .is_waiting = is_waiting(gossip),
                        .batch_bytes = step / 2 < GOSSIP_BATCH_BYTES ? (size_t)step / 2 : 0,
                        .floor_ms = room->floor_ms});
 }
@@ -142,6 +159,19 @@ static void want_more(struct gossip *gossip, uint64_t enough)
     room->wanted_ms = gossip->node->now_ms + 10 * MINUTE_MS;
 }
 
+/* Each attempt at a floor fetches as much as fits, so the pauses grow. They begin shorter for a
+ * full disk, since only an attempt shows whether it has room for all. */
+static void pause_floors(struct room *room, uint64_t now_ms)
+{
+    if (room->floor_falls == ROOM_FLOOR_FALLS)
+        room->floor_pause_ms = room->is_limited ? 2 * MINUTE_MS : MINUTE_MS / 4;
+    else
+        room->floor_pause_ms += room->floor_pause_ms / (room->is_limited ? 1 : 4);
+    room->floor_pause_ms = least(room->floor_pause_ms, FLOOR_PAUSE_MAX_MS);
+    room->floor_ms = now_ms + room->floor_pause_ms;
+    room->floor_awaits_disk = false;
+}
+
 /* If store_max has refused a floor or an unusually large batch, we prune further before each new
  * attempt. */
 void room_note_full(struct gossip *gossip, bool is_floor)
@@ -153,10 +183,10 @@ void room_note_full(struct gossip *gossip, bool is_floor)
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
     room->is_limited = room->is_held && measure(gossip, &usage) >= 0 && usage.was_limited;
-    /* After several failures, pause before the next floor. The pause is shorter for a full disk,
-     * since only an attempt shows whether it has room again. */
+    if (room->is_limited)
+        room->tried_left = less(usage.usable, usage.used);
     if (is_floor && ++room->floor_falls >= ROOM_FLOOR_FALLS)
-        room->floor_ms = now_ms + (room->is_limited ? 2 * MINUTE_MS : MINUTE_MS / 4);
+        pause_floors(room, now_ms);
     room->floor_used = 0;
     if (room->is_held && !room->is_limited)
         room->small_ms = now_ms + MINUTE_MS;
@@ -165,6 +195,63 @@ void room_note_full(struct gossip *gossip, bool is_floor)
     room->wait_ms = room->wanted < usage.usable ? now_ms + WAIT_MS : 0;
     room->kept = GOSSIP_KEPT_FOR_NOW;
     want_more(gossip, usage.usable);
+}
+
+void room_note_try(struct gossip *gossip)
+{
+    struct room *room = &gossip->room;
+    bool is_vain = room->is_held && room->tried_ms != 0 && room->tried_at == gossip->node->delivery;
+
+    room->vain_tries = is_vain ? room->vain_tries + 1 : 0;
+    room->tried_at = gossip->node->delivery;
+    room->tried_ms = gossip->node->now_ms;
+}
+
+/* Saves so many bytes and takes them back in one commit. A store with a reserve refuses that before
+ * it writes anything. */
+static int save_ballast(struct gossip *gossip, size_t size)
+{
+    struct gossip_store *store = gossip->options.store;
+    uint8_t *ballast = calloc(size, 1);
+    const struct gossip_record records[] = {
+        {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "boot", .bytes = ballast, .size = size}},
+        {.kind = GOSSIP_RECORD_META,
+         .as.meta = {.name = "boot", .number = gossip->node->amnesia.known_boot}}};
+    int error = ballast == NULL ? GOSSIP_ERR_NOMEM : store->ops->save(store, records, 2);
+
+    free(ballast);
+    return error;
+}
+
+/* A jam ends only by tries, and each try below the limit makes the node prune more. In these cases
+ * the pause begins short. */
+static uint64_t blind_pause_ms(const struct room *room)
+{
+    if (room->is_jammed || (room->is_limited && !room->is_full && room->wanted < room->usable))
+        return least(UINT64_C(1000) << 2 * least(room->vain_tries, 8), BLIND_TRY_MS);
+    return BLIND_TRY_MS;
+}
+
+int room_probe(struct gossip *gossip)
+{
+    const struct room *room = &gossip->room;
+    struct gossip_usage usage;
+    int error;
+
+    if (room->vain_tries == 0 || gossip->retry_ms == 0 ||
+        room->tried_at != gossip->node->delivery ||
+        room->tried_ms + blind_pause_ms(room) <= service_now_ms(gossip))
+        return GOSSIP_OK;
+    if (room->is_limited) {
+        error = measure(gossip, &usage);
+        return error < 0 || less(usage.usable, usage.used) > room->tried_left ? error
+                                                                              : GOSSIP_ERR_FULL;
+    }
+    /* Without a limit the store watches a full disk, and room_work() learns when it has room. */
+    if (gossip->options.store_max == 0 && room->is_full)
+        return GOSSIP_ERR_FULL;
+    /* If the last ballast did fit and the events did not, it was too small. */
+    return save_ballast(gossip, (size_t)SMALL_BATCH_BYTES << least(room->vain_tries, 5));
 }
 
 static bool is_at_limit(const struct gossip *gossip)
@@ -371,7 +458,15 @@ static int purge(struct gossip *gossip)
     return more == GOSSIP_ERR_FULL ? 0 : more;
 }
 
-static int force_slice(struct gossip *gossip)
+/* Changes when pruning that has found no room may find some. */
+static uint64_t revision_of(const struct gossip *gossip, const struct gossip_usage *usage)
+{
+    return 2 * (gossip->node->delivery + gossip->node->records.count + usage->usable - usage->used +
+                gossip->room.borrowed) +
+           gossip->room.may_borrow;
+}
+
+static int force_slice(struct gossip *gossip, const struct gossip_usage *usage)
 {
     const struct gossip_retention all = {.size = sizeof(all), .values_max = SLICE_VALUES};
     struct gossip_pruned pruned = {.kept = GOSSIP_KEPT_BUSY};
@@ -381,6 +476,10 @@ static int force_slice(struct gossip *gossip)
     uint64_t kept = node->floor.marks.kept;
     int error = GOSSIP_OK;
 
+    if (room->blocked_ms > node->now_ms && room->blocked_at == revision_of(gossip, usage)) {
+        room->kept = GOSSIP_KEPT_NOTHING;
+        return GOSSIP_OK;
+    }
     if (!retention_must_wait(gossip, is_impatient))
         error =
             room_prune(gossip, &all, PRUNE_FORCED | (is_impatient ? PRUNE_IMPATIENT : 0), &pruned);
@@ -393,6 +492,8 @@ static int force_slice(struct gossip *gossip)
             room->weighing = (struct weighing){.last = room->weighing.last};
         room->is_blocked = true;
         room->kept = room->weighing.due_ms == 0 ? GOSSIP_KEPT_BUSY : GOSSIP_KEPT_NOTHING;
+        room->blocked_at = revision_of(gossip, usage);
+        room->blocked_ms = room->kept == GOSSIP_KEPT_NOTHING ? node->now_ms + BLOCKED_MS : 0;
     }
     room->weighing.last.growth =
         less(room->weighing.last.growth, less(node->floor.marks.kept, kept) * WEIGHT_OF_PROOF);
@@ -447,6 +548,22 @@ static void watch_pause(struct gossip *gossip, const struct gossip_usage *usage)
         room->floor_ms = 0;
 }
 
+/* If the disk stays full after a failed floor is swept away, the store notices new room by itself.
+ * The next attempt waits for that. Call this when the store has just looked. */
+static void watch_disk(struct gossip *gossip)
+{
+    struct room *room = &gossip->room;
+
+    if (room->floor_ms <= gossip->node->now_ms || gossip->node->floor.marks.is_littered)
+        return;
+    if (room->floor_awaits_disk && !room->is_full) {
+        room->floor_ms = 0;
+    } else if (!room->floor_awaits_disk && room->is_full && !room->is_jammed) {
+        room->floor_awaits_disk = true;
+        room->floor_ms = gossip->node->now_ms + FLOOR_PAUSE_MAX_MS;
+    }
+}
+
 /* Whether to prune another step. Even below the limit we go on to remove a fork's branch whose
  * copies are pruned, or the status would keep warning of it. */
 static bool has_slice(const struct gossip *gossip, bool is_over)
@@ -472,7 +589,7 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
          i++) {
         error = retention_must_wait(gossip, false) ? 0 : purge(gossip);
         if (error == 0)
-            error = force_slice(gossip);
+            error = force_slice(gossip, usage);
         if (error >= 0)
             error = measure(gossip, usage);
     }
@@ -588,7 +705,7 @@ int room_work(struct gossip *gossip)
         return GOSSIP_OK;
     if (is_time && (is_limited || room->is_full))
         measure_others(gossip);
-    else if (is_time)
+    if (is_time)
         room->others_ms = now_ms + gossip->options.period_ms;
     if (room->wanted_ms <= now_ms)
         room->wanted = 0;
@@ -609,6 +726,8 @@ int room_work(struct gossip *gossip)
         room->is_full = usage.usable != 0 && usage.usable == usage.used;
         if (was_full && !room->is_full)
             room_note_freed(gossip);
+        if (is_time && was_full)
+            watch_disk(gossip);
     }
     watch_pause(gossip, &usage);
     room_brief(gossip);

@@ -24,16 +24,24 @@ struct room {
     uint64_t retry_ms; /* Shrinking has found no room: do not try before then. */
     uint64_t commits;  /* The store's count of commits when we last measured it. */
 
-    uint64_t others;      /* The size of the node's files beside the store. */
-    uint64_t others_ms;   /* When to measure those files again. */
-    uint64_t wanted;      /* Extra room to keep free, because a large save did not fit. */
-    uint64_t wanted_ms;   /* When to forget wanted. */
-    uint64_t floor_falls; /* Attempts in a row to take a floor that had no room. */
-    uint64_t floor_ms;    /* The next attempt waits until then. */
+    uint64_t others;         /* The size of the node's files beside the store. */
+    uint64_t others_ms;      /* When to measure those files again. */
+    uint64_t wanted;         /* Extra room to keep free, because a large save did not fit. */
+    uint64_t wanted_ms;      /* When to forget wanted. */
+    uint64_t floor_falls;    /* Attempts in a row to take a floor that had no room. */
+    uint64_t floor_ms;       /* The next attempt waits until then. */
+    uint64_t floor_pause_ms; /* The length of that pause. */
+    bool floor_awaits_disk;  /* The disk is full even without the leftovers of the last attempt. */
     uint64_t floor_used; /* The room in use during that pause. If it falls, the pause ends early. */
     uint64_t small_ms;   /* The disk was full: batches are small until then. */
     bool is_jammed;      /* As in struct space. */
     uint64_t jammed_ms; /* Until then the node counts as recently jammed: room_may_skip_export(). */
+
+    /* A try to write again fetches events, which are lost if they do not fit: room_probe(). */
+    unsigned vain_tries; /* Tries in a row that have saved no event. */
+    uint64_t tried_at;   /* The last saved delivery when the last try failed. */
+    uint64_t tried_ms;
+    uint64_t tried_left; /* How much store_max left free then. */
 
     bool is_near;
     bool is_full;     /* No publication but a delete has room. */
@@ -52,7 +60,9 @@ struct room {
     uint64_t tell_full_ms;
 
     struct weighing weighing;
-    bool is_blocked; /* Pruning has failed, because the values that it must keep did not fit. */
+    bool is_blocked;     /* Pruning has failed, because the values that it must keep did not fit. */
+    uint64_t blocked_at; /* The revision_of() the store when that happened. */
+    uint64_t blocked_ms; /* Until then, pruning is tried again only with another revision. */
     /* Weighing has since shown that pruning will free more than those values take, so it may use
      * the room held for deletes. */
     bool may_borrow;
@@ -86,6 +96,12 @@ void room_brief(struct gossip *gossip);
 /* Call these when a save has found no room, and when room was made. */
 void room_note_full(struct gossip *gossip, bool is_floor);
 void room_note_freed(struct gossip *gossip);
+
+/* Call this when the node has been made again after a failed save without own publications. */
+void room_note_try(struct gossip *gossip);
+
+/* Whether a read-only node should try to write again: OK, FULL, or another error of the store. */
+int room_probe(struct gossip *gossip);
 
 /* Whether publications have no room, and wait because the node is making some; and whether the
  * limit refuses them instead. */

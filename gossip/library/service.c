@@ -579,6 +579,9 @@ static uint64_t later(const struct gossip *gossip)
 
 int service_fall_read_only(struct gossip *gossip, bool is_floor)
 {
+    bool is_try = !gossip->read_only && gossip->first == gossip->next && !is_floor;
+    int error;
+
     /* The batch's publications get another try: deletes with the reserve, others if room is made.
      */
     if (!gossip->read_only && gossip->node->space.has_reserve)
@@ -598,7 +601,10 @@ int service_fall_read_only(struct gossip *gossip, bool is_floor)
     while (gossip->first != gossip->next)
         publication_finish(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
                                                            .error = GOSSIP_ERR_FULL});
-    return service_make_again(gossip);
+    error = service_make_again(gossip);
+    if (error >= 0 && is_try)
+        room_note_try(gossip);
+    return error;
 }
 
 /* Saves the start for which there was no room, as if the node started now. If there is still no
@@ -644,9 +650,10 @@ static int try_writing(struct gossip *gossip)
     if (!gossip->read_only || gossip->retry_ms > service_now_ms(gossip))
         return GOSSIP_OK;
     floor_need(gossip->node, GOSSIP_NEED_WRITE);
-    error = gossip->is_uncounted
-                ? count_late(gossip)
-                : store_save_number(store, "boot", gossip->node->amnesia.known_boot);
+    if (gossip->is_uncounted)
+        error = count_late(gossip);
+    else if ((error = room_probe(gossip)) >= 0)
+        error = store_save_number(store, "boot", gossip->node->amnesia.known_boot);
     if (error == GOSSIP_ERR_FULL) {
         gossip->retry_after_ms = later(gossip);
         gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;

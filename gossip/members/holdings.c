@@ -51,7 +51,9 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
         }
     }
     author_note_confirmed(node->authors.items[number], entry->have);
-    peer->holdings.advanced_ms = node->now_ms;
+    /* To learn again what a restarted peer has is no progress of that peer. */
+    if (!peer->holdings.theirs.is_inherited || gossip_vclock_get(&peer->holdings.clock, number) > 0)
+        peer->holdings.advanced_ms = node->now_ms;
     return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
 }
 

@@ -28,18 +28,31 @@ static bool is_ours_open(const struct gossip_node *node, const struct lack *lack
     return lack->seq != 0 && authors_lack(&node->authors, lack->author, lack->seq);
 }
 
+/* Whether exchanges have long shown that peer lacks events, and it has taken none of any author. */
+static bool stands_still(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct lack *lack = &peer->holdings.theirs;
+
+    return lack->waited_ms > 0 && peer->state == GOSSIP_PEER_ALIVE &&
+           lack->waited_ms >= periods(node, peer, STUCK_PERIODS) &&
+           peer->holdings.advanced_ms + periods(node, peer, STUCK_PERIODS) <= lack->seen_ms;
+}
+
 /* Whether peer still seems to lack the events that we follow. A walk of the trie does not mention
- * authors that have become equal, so a lack that no exchange has shown for long counts as ended. */
+ * authors that have become equal, so a lack that no exchange has shown for long counts as ended.
+ * Exchanges with a peer that stands still are further apart. */
 static bool is_theirs_open(const struct gossip_node *node, const struct peer *peer)
 {
     const struct lack *lack = &peer->holdings.theirs;
     const struct author *author = lack->seq == 0 ? NULL : authors_get(&node->authors, lack->author);
+    uint64_t rounds = STUCK_PERIODS + 3 * (node->peers.count - node->peers.out_count);
 
     if (author == NULL || author_is_contested(author, lack->seq))
         return false;
     return gossip_vclock_get(&peer->holdings.clock, author->stored.number) < lack->seq &&
            node->now_ms - lack->seen_ms <
-               periods(node, peer, STUCK_PERIODS + 3 * (node->peers.count - node->peers.out_count));
+               most(periods(node, peer, rounds),
+                    stands_still(node, peer) ? rounds * GOSSIP_PERIOD_MAX_MS : 0);
 }
 
 static uint64_t lot_of(const struct gossip_node *node, const uint8_t *id)
@@ -68,7 +81,8 @@ static void follow(const struct gossip_node *node, const struct peer *peer, stru
                    bool is_open, const struct lack *now)
 {
     if (is_open && memcmp(lack->author, now->author, GOSSIP_ID_SIZE) == 0) {
-        if (now->has > lack->has) {
+        if (now->has > lack->has || (lack->is_inherited && now->has < lack->has)) {
+            lack->is_inherited = false;
             lack->has = now->has;
             lack->moved_ms = node->now_ms;
             lack->offset = 0;
@@ -112,6 +126,24 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
     now.has = has;
     if (now.seq > has || memcmp(holdings->theirs.author, id, GOSSIP_ID_SIZE) == 0)
         follow(node, peer, &holdings->theirs, is_theirs_open(node, peer), &now);
+}
+
+void lacks_inherit(struct peer *peer, const struct lack *before)
+{
+    if (before->seq == 0 || before->waited_ms == 0)
+        return;
+    peer->holdings.theirs = *before;
+    peer->holdings.theirs.is_inherited = true;
+}
+
+void lacks_note_page(const struct gossip_node *node, struct peer *peer)
+{
+    peer->holdings.paged_ms = node->now_ms;
+}
+
+bool lacks_takes_nothing(const struct gossip_node *node, const struct peer *peer)
+{
+    return stands_still(node, peer) && is_theirs_open(node, peer);
 }
 
 void lacks_end(struct peer *peer)
@@ -169,6 +201,10 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
     if (!is_theirs_open(node, peer))
         return gossip_vclock_covers(&holdings->clock, &node->have) ? GOSSIP_PROGRESS_CAUGHT_UP
                                                                    : GOSSIP_PROGRESS_FOLLOWING;
+    if (holdings->paged_ms != 0 &&
+        node->now_ms - holdings->paged_ms < periods(node, peer, 2 * STUCK_PERIODS))
+        return (enum gossip_progress)least(judge(node, peer, &holdings->theirs, 0),
+                                           GOSSIP_PROGRESS_BEHIND);
     /* A peer that is below our floor must take a floor, and exchanges do not show its progress with
      * that. So it gets the longest time before it counts as stuck. */
     return judge(node, peer, &holdings->theirs,
@@ -193,7 +229,9 @@ static bool is_gap_open(const struct gossip_node *node, const struct peer *peer)
 enum gossip_gap lacks_noted_gap(const struct gossip_node *node, const struct peer *peer)
 {
     if (floor_is_taking(&node->floor) && node->floor.giver == peer)
-        return GOSSIP_GAP_TAKING;
+        /* Another attempt does not end the report of a fork, unless it succeeds. */
+        return peer->holdings.gap.state == GOSSIP_GAP_FORKED ? GOSSIP_GAP_FORKED
+                                                             : GOSSIP_GAP_TAKING;
     if (!is_gap_open(node, peer))
         return GOSSIP_GAP_NONE;
     if (node_keeps_events(node) && node->floor.table == NULL)

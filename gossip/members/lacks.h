@@ -26,6 +26,16 @@ bool lacks_note_part(const struct gossip_node *node, struct peer *peer,
 enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const struct peer *peer);
 enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether peer has lacked events for long, and has taken none meanwhile, as with a full disk. */
+bool lacks_takes_nothing(const struct gossip_node *node, const struct peer *peer);
+
+/* peer has started again, as a full node seems to after each failed save. That is no progress, so
+ * we go on following what it lacked before. */
+void lacks_inherit(struct peer *peer, const struct lack *before);
+
+/* peer asks for a part of our floor. It is not stuck while it does. */
+void lacks_note_page(const struct gossip_node *node, struct peer *peer);
+
 /* peer and we are in step, so neither lacks anything. */
 void lacks_end(struct peer *peer);
 

@@ -134,6 +134,7 @@ struct lack {
     uint64_t moved_ms;
     uint64_t seen_ms;   /* When an exchange last showed this lack. */
     uint64_t waited_ms; /* For how long exchanges have shown it without progress. */
+    bool is_inherited;  /* The peer has started again since the last progress. */
 };
 
 /* A peer has pruned an event that we asked for: gap.c. state is never TAKING or UNABLE, which
@@ -180,8 +181,9 @@ struct holdings {
 
     /* Other files own the remaining fields. They stand here because they too are forgotten when the
      * peer restarts. */
-    struct lack ours; /* What this node lacks. */
-    struct lack theirs;
+    struct lack ours;   /* What this node lacks. */
+    struct lack theirs; /* What the peer lacks. If it has not advanced, this outlives a restart. */
+    uint64_t paged_ms;  /* When the peer last asked for a part of our floor; 0: never. */
     struct asking asking;
     struct peer_gap gap;
 

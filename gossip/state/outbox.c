@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
 #include "gossip/base/bytes.h"
 
@@ -45,6 +46,18 @@ static void make_nonce(struct gossip_node *node, const struct box_header *header
                                                            {plain, size}},
                              3);
     memcpy(ret_nonce, hash, sizeof(hash));
+}
+
+/* The forgotten run may have skipped too, any number of times. The wall clock gets us past that in
+ * one step, and repeated skips do if the clock is wrong. */
+void node_skip_counters(const struct gossip_node *node, struct peer *peer)
+{
+    const uint64_t skip = UINT64_C(1) << 28;
+    const uint64_t skips_max = GOSSIP_COUNTER_MAX / 2 / skip;
+
+    if (peer->counter / skip < skips_max)
+        peer->counter =
+            most(peer->counter + skip, least(node->wall_ms / 1000, skips_max / 2) * skip);
 }
 
 static struct box_header next_header(const struct gossip_node *node, const struct peer *peer)

@@ -42,4 +42,8 @@ static inline enum gossip_verdict no_room(int error, int *ret_error)
     return GOSSIP_DATAGRAM_NO_ROOM;
 }
 
+/* A machine that is resumed from a snapshot with its memory has forgotten boxes that it has sent.
+ * This moves the counter for peer past those. */
+void node_skip_counters(const struct gossip_node *node, struct peer *peer);
+
 #endif

@@ -190,7 +190,12 @@ static bool is_settled(const struct gossip_node *node, const struct peer *peer)
 {
     if (peer->in_step && !revocations_lacks(node, peer))
         return true;
-    return peer->has_left || departure_is_told(node) || lacks_gap(node, peer) == GOSSIP_GAP_FORKED;
+    if (peer->has_left || departure_is_told(node) || node->space.is_waiting)
+        return true;
+    if (lacks_gap(node, peer) == GOSSIP_GAP_FORKED || lacks_gap(node, peer) == GOSSIP_GAP_IGNORED)
+        return true;
+    return lacks_takes_nothing(node, peer) &&
+           lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_CAUGHT_UP;
 }
 
 static int note_step(struct gossip_node *node, struct peer *peer, const struct digest_roots *own,

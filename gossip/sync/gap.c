@@ -31,9 +31,16 @@ enum {
     /* The same, if some peer may still have the events. */
     LONG_GRACE_PERIODS = 8,
     RETRY_PERIODS_MAX = 300,
+    /* The same if a fork was in the way, which seldom ends without an operator. */
+    FORKED_RETRY_PERIODS_MAX = 3600,
     /* The time limit for taking a floor, after which we try another peer. Each timeout doubles the
-     * limit for that peer, so a floor of any size arrives in the end. */
+     * limit for that peer, so a floor of any size arrives in the end. For the only giver, the limit
+     * counts from its last progress. */
     TAKE_MS = 15 * 60 * 1000,
+    /* The limit after one giver has run out of time, since our own link may be the slow one. */
+    SLOW_TAKE_MS = 8 * TAKE_MS,
+    /* A giver that has begun to send keeps its turn through this much silence. */
+    OUTAGE_PERIODS = 30,
     /* The pause before the next page, if the last one has used up a member's budget. */
     BUDGET_PAUSE_MS = 1000,
 };
@@ -42,9 +49,14 @@ enum {
  * matches the state of take, that no floor is accepted without a reason, and that pages are fetched
  * exactly until all values are here. */
 struct gap {
-    uint64_t due_ms;   /* When to look for a peer whose floor to take; UINT64_MAX: never. */
-    struct take *take; /* NULL: none is being taken. */
-    uint64_t end_ms;   /* When its last page must be here. */
+    uint64_t due_ms;    /* When to look for a peer whose floor to take; UINT64_MAX: never. */
+    struct take *take;  /* NULL: none is being taken. */
+    uint64_t end_ms;    /* When its last page must be here. */
+    uint64_t limit_ms;  /* The time that this attempt was given. */
+    uint64_t turn_ms;   /* Until then we wait for a silent giver, although another one answers. */
+    bool has_timed_out; /* Some attempt has. */
+    uint64_t values;    /* How many have arrived in this attempt. */
+    uint64_t bytes;     /* The same for the bytes of pages. */
     struct fetch fetch;
     enum {
         SCREEN_FIRST, /* No page of authors has come. */
@@ -197,6 +209,17 @@ static enum floor_reason why_skip_key(const struct gossip_node *node, const stru
     return node->peers.items[member]->absence.was_in_step ? REASON_NONE : unknown;
 }
 
+/* Whether we have pruned the own event in which giver differs, and a member has it too. With the
+ * floor of giver we would only change sides, and then differ from that member. */
+static bool is_own_branch_final(const struct gossip_node *node, const struct peer *giver)
+{
+    struct gossip_dot dot = giver->holdings.differs;
+    const struct author *author = node->authors.items[dot.author];
+
+    return holdings_differ_in_own(node, giver) &&
+           dot.seq <= least(author->stored.floor, author->in_run.confirmed);
+}
+
 /* Why we may take this floor: an enum floor_reason, or an error. */
 static int why_take(struct gossip_node *node, const struct peer *giver, const struct take *take)
 {
@@ -219,7 +242,7 @@ static int why_take(struct gossip_node *node, const struct peer *giver, const st
     }
     /* If the floor has our own signature on a chain that differs from ours, this store was set
      * back. */
-    result = take_has_other_branch(node, take);
+    result = is_own_branch_final(node, giver) ? 0 : take_has_other_branch(node, take);
     return result > 0 ? REASON_OTHER_BRANCH : result;
 }
 
@@ -237,8 +260,9 @@ static void give_up(struct gossip_node *node, enum gossip_gap why)
     fetch_clear(&gap->fetch);
     roster_clear(&gap->roster);
     gap->due_ms = node->now_ms + node->options.period_ms;
-    if (pause_ms > node_periods(node, RETRY_PERIODS_MAX))
-        pause_ms = node_periods(node, RETRY_PERIODS_MAX);
+    pause_ms =
+        least(pause_ms, node_periods(node, why == GOSSIP_GAP_FORKED ? FORKED_RETRY_PERIODS_MAX
+                                                                    : RETRY_PERIODS_MAX));
     holdings->gap.due_ms = node->now_ms + pause_ms;
     holdings->gap.state = why;
 }
@@ -308,7 +332,10 @@ static int begin(struct gossip_node *node)
         return GOSSIP_OK;
     gap->has_version = false;
     gap->screen = SCREEN_FIRST;
-    gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.gap.overtime_ms;
+    gap->values = gap->bytes = 0;
+    gap->limit_ms =
+        (gap->has_timed_out ? SLOW_TAKE_MS : TAKE_MS) + chosen->holdings.gap.overtime_ms;
+    gap->end_ms = node->now_ms + gap->limit_ms;
     node->floor.giver = chosen;
     fetch_start(node, chosen->number, &gap->fetch);
     fetch_authors(node, gap);
@@ -422,6 +449,7 @@ static int read_item(struct gossip_node *node, struct gap *gap, const struct pag
                                         : GOSSIP_ERR_FORGED;
     error = item->kind == PAGE_VALUE || item->kind == PAGE_COPY ? take_kept(node, gap->take, item)
                                                                 : GOSSIP_ERR_FORGED;
+    gap->values += item->kind == PAGE_VALUE;
     return error < 0 ? error : fetch_charge(node, &gap->fetch, item);
 }
 
@@ -502,6 +530,59 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     return GOSSIP_OK;
 }
 
+/* Whether another peer answers that could bring us events or a floor. */
+static bool has_other_giver(const struct gossip_node *node, const struct gap *gap)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->number == gap->fetch.peer || peer->state != GOSSIP_PEER_ALIVE ||
+            coverage_is_limited(peer))
+            continue;
+        if (lacks_noted_gap(node, peer) != GOSSIP_GAP_NONE ||
+            lacks_judge_ours(node, peer) != GOSSIP_PROGRESS_CAUGHT_UP)
+            return true;
+    }
+    return false;
+}
+
+/* Whether the event for which we take the floor is still missing. */
+static bool lacks_pruned_event(const struct gossip_node *node)
+{
+    const struct peer_gap *noted = &node->floor.giver->holdings.gap;
+
+    return noted->seq != 0 && authors_lack(&node->authors, noted->author, noted->seq);
+}
+
+static void note_chunk(const struct gossip_node *node, struct gap *gap, size_t size)
+{
+    gap->bytes += size;
+    gap->turn_ms = node->now_ms + node_periods(node, OUTAGE_PERIODS);
+    if (gap->screen == SCREEN_PASSED && lacks_pruned_event(node) && !has_other_giver(node, gap))
+        gap->end_ms = most(gap->end_ms, node->now_ms + TAKE_MS);
+}
+
+/* Keeps the pages through an outage, until end_ms at most. Taking a floor holds pruning back, and
+ * after a fork own writes too. So a node without room or with such a fork does not wait. */
+static void wait_for_giver(const struct gossip_node *node, struct gap *gap)
+{
+    if (gap->screen != SCREEN_PASSED || !lacks_pruned_event(node) ||
+        !holdings_takes_part(node->floor.giver))
+        return;
+    if (node->space.is_at_limit || node->reissue.has_diverged)
+        return;
+    if (!has_other_giver(node, gap))
+        gap->turn_ms = node->now_ms + node_periods(node, OUTAGE_PERIODS);
+    if (node->now_ms < gap->turn_ms)
+        fetch_persist(node, &gap->fetch);
+}
+
+void gap_progress(const struct gossip_node *node, uint64_t *ret_values, uint64_t *ret_bytes)
+{
+    *ret_values = floor_is_taking(&node->floor) ? node->gap->values : 0;
+    *ret_bytes = floor_is_taking(&node->floor) ? node->gap->bytes : 0;
+}
+
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
                                      int *ret_error)
 {
@@ -511,6 +592,8 @@ enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, st
     if (gap == NULL)
         return GOSSIP_DATAGRAM_UNASKED;
     verdict = fetch_receive(node, &gap->fetch, peer, message, ret_error);
+    if (verdict == GOSSIP_DATAGRAM_ACCEPTED)
+        note_chunk(node, gap, message.size);
     if (verdict == GOSSIP_DATAGRAM_ACCEPTED && gap->fetch.query.kind == QUERY_AUTHORS &&
         node->peers.items[peer]->holdings.gap.state == GOSSIP_GAP_WAITING)
         pull_note_progress(node);
@@ -528,12 +611,15 @@ int gap_time(struct gossip_node *node)
         error = gap->due_ms <= node->now_ms ? begin(node) : GOSSIP_OK;
     else if (gap->fetch.state == FETCH_WHOLE && !gap_has_work(node))
         error = settle(node, read_page(node, gap));
+    if (fetch_deadline(&gap->fetch) <= node->now_ms)
+        wait_for_giver(node, gap);
     if (error >= 0)
         error = fetch_time(node, &gap->fetch);
     if (gap->fetch.state == FETCH_ASKING && gap->end_ms <= node->now_ms) {
         struct holdings *holdings = &node->peers.items[gap->fetch.peer]->holdings;
 
-        holdings->gap.overtime_ms += TAKE_MS + holdings->gap.overtime_ms;
+        holdings->gap.overtime_ms += gap->limit_ms;
+        gap->has_timed_out = true;
         gap->fetch.state = FETCH_FAILED;
     }
     if (gap->fetch.state == FETCH_FAILED)

@@ -26,6 +26,9 @@ void gap_note_in_step(struct peer *peer);
 /* Lets the node take the floor of this peer. False if there is no gap that this would close. */
 bool gap_trust(struct gossip_node *node, struct peer *peer);
 
+/* How much has arrived of the floor that is being taken. No message tells its whole size. */
+void gap_progress(const struct gossip_node *node, uint64_t *ret_values, uint64_t *ret_bytes);
+
 int gap_time(struct gossip_node *node);
 uint64_t gap_deadline(const struct gossip_node *node);
 void gap_check(const struct gossip_node *node, const struct sample *sample);

@@ -12,6 +12,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/former.h"
+#include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/standing.h"
@@ -164,8 +165,11 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (is_new)
         peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS); /* It may be on another path now. */
     if (!peer->has_boot || peer->boot_id != boot_id) {
+        const struct lack lack = peer->holdings.theirs;
+
         if (peer_set_boot(peer, boot_id, counter) < 0)
             return GOSSIP_ERR_NOMEM;
+        lacks_inherit(peer, &lack);
         flow_reset(node, peer);
         pace_note_start_of_peer(node);
     }
@@ -327,13 +331,16 @@ static int answer_hello(struct gossip_node *node, uint32_t number,
     return error;
 }
 
-static int note_greeting(struct peer *peer, enum datagram_kind kind,
+static int note_greeting(const struct gossip_node *node, struct peer *peer, enum datagram_kind kind,
                          const struct greeting *greeting)
 {
     struct heard_greeting *heard;
 
     if (peer_make_rings(peer) < 0)
         return GOSSIP_ERR_NOMEM;
+    /* The peer greets us, but does not answer our boxes. It may be taking them for replays. */
+    if (peer->presence.unanswered > 1 && peer->boot_id == greeting->message.boot_id)
+        node_skip_counters(node, peer);
     heard = &peer->rings->greeting;
     peer->boot_count = greeting->message.boot_count;
     if (peer->boot_count < heard->boot_count || greeting->body_size > GOSSIP_HELLO_SIZE)
@@ -444,7 +451,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         *ret_error = door_update(node, peer, entry, &datagram->address, greeting->message.nonce);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
-    *ret_error = note_greeting(node->peers.items[peer], DATAGRAM_HELLO, greeting);
+    *ret_error = note_greeting(node, node->peers.items[peer], DATAGRAM_HELLO, greeting);
     if (*ret_error >= 0)
         *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0)
@@ -508,7 +515,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     target->peer = number;
     targets_stir(&node->peers);
     peer = node->peers.items[number];
-    if (note_greeting(peer, DATAGRAM_WELCOME, greeting) < 0)
+    if (note_greeting(node, peer, DATAGRAM_WELCOME, greeting) < 0)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     peer_note_rtt(peer, node->now_ms - hello->sent_ms);
     peer_stir(&node->peers, peer);

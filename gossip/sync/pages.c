@@ -9,6 +9,7 @@
 #include "gossip/history/departure.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
@@ -148,6 +149,14 @@ int fetch_time(struct gossip_node *node, struct fetch *fetch)
         return ask(node, fetch);
     fetch->state = FETCH_FAILED;
     return GOSSIP_OK;
+}
+
+void fetch_persist(const struct gossip_node *node, struct fetch *fetch)
+{
+    if (fetch->attempts > ATTEMPTS_MAX / 2)
+        fetch->attempts = ATTEMPTS_MAX / 2;
+    if (node->peers.items[fetch->peer]->state != GOSSIP_PEER_ALIVE)
+        fetch->due_ms = node->now_ms + node->options.period_ms;
 }
 
 uint64_t fetch_deadline(const struct fetch *fetch)
@@ -365,6 +374,8 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
         *ret_error = write_page(node, &query, offered);
     }
     offered->used_ms = node->now_ms;
+    if (query_is_of_floor(&query) && query.kind != QUERY_AUTHORS)
+        lacks_note_page(node, node->peers.items[peer]);
     for (size_t i = 0;
          i < WINDOW_MAX && first + i < chunks_of(offered->page.size) && *ret_error >= 0; i++) {
         if ((wanted >> i & 1) != 0)

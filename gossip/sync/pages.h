@@ -47,6 +47,9 @@ void fetch_page(struct gossip_node *node, struct fetch *fetch, const struct quer
 enum gossip_verdict fetch_receive(struct gossip_node *node, struct fetch *fetch, uint32_t peer,
                                   struct reader message, int *ret_error);
 
+/* Keeps the next fetch_time() from giving up on a peer that does not answer. */
+void fetch_persist(const struct gossip_node *node, struct fetch *fetch);
+
 int fetch_time(struct gossip_node *node, struct fetch *fetch);
 uint64_t fetch_deadline(const struct fetch *fetch);
 

@@ -582,6 +582,13 @@ int readiness_time(struct gossip_node *node)
     return batch_save_number(&node->batch, name, own->stage);
 }
 
+bool readiness_has_values(const struct gossip_node *node)
+{
+    return node->readiness.supply != SUPPLY_LACKING &&
+           !(floor_is_taking(&node->floor) &&
+             (node->floor.giver == NULL || is_answering(node, node->floor.giver)));
+}
+
 static uint64_t early_until_ms(const struct gossip_node *node)
 {
     return node->lasting.start.ms + least(EARLY_MS, node->options.alone_after_ms);

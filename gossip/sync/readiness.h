@@ -93,6 +93,9 @@ void readiness_tell(const struct gossip_node *node, const struct peer *peer,
 void readiness_note_opening(struct gossip_node *node, struct peer *peer,
                             const struct opening *opening);
 
+/* The verdict. A node also lacks values while it takes the floor of an answering peer. */
+bool readiness_has_values(const struct gossip_node *node);
+
 /* Whether the node is new, and in the first seconds in which its values may still come. */
 bool readiness_is_early(const struct gossip_node *node);
 

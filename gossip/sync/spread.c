@@ -6,6 +6,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/history/deliver.h"
+#include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -397,6 +398,8 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
 
         if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
             continue;
+        if (lacks_takes_nothing(node, peer))
+            continue; /* It would drop these too. It pulls them when it can. */
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
             plan_check(node, peer);
         if (!flow_admit_push(node, peer))

@@ -383,8 +383,9 @@ static void narrate_floors(struct world *world, const unsigned *nodes, size_t co
     }
 }
 
-/* How many nodes tell their operators that waiting will not help. A fork has two sides. */
-static size_t count_lasting_gaps(struct world *world, const unsigned *nodes, size_t count)
+/* Whether the nodes tell their operators that waiting will not help. Often only one side of a
+ * pruned fork still has a hash that shows it. */
+static bool is_split_noticed(struct world *world, const unsigned *nodes, size_t count)
 {
     size_t gaps = 0;
 
@@ -393,8 +394,10 @@ static size_t count_lasting_gaps(struct world *world, const unsigned *nodes, siz
 
         gaps += gossip_floor(world_gossip(world, nodes[i]), &floor) == GOSSIP_OK &&
                 floor.gap >= GOSSIP_GAP_IGNORED;
+        if (floor.gap == GOSSIP_GAP_FORKED)
+            return true;
     }
-    return gaps;
+    return gaps >= 2;
 }
 
 static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
@@ -407,7 +410,7 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
     campaign->is_apart = checker_excuse_apart(world_checker(world), nodes, count,
-                                              count_lasting_gaps(world, nodes, count) >= 2);
+                                              is_split_noticed(world, nodes, count));
     if (!campaign->is_apart)
         return_require_told(world);
     if (campaign->is_apart)
@@ -492,6 +495,7 @@ static void require_quiet(struct campaign *campaign)
 static void reunite(struct campaign *campaign)
 {
     require_quiet(campaign);
+    lasting_require_no_silence(campaign);
     campaign->is_apart = false;
     operator_choose_side(campaign);
     require_agreement(campaign);
@@ -746,6 +750,12 @@ static void judge_end(struct campaign *campaign)
         require_no_excuse(world);
     if (world_is_sound(world))
         require_same_logs(campaign);
+    if (world_is_sound(world) && plan->fills_node && !plan->has_limits) {
+        end_faults(world);
+        lasting_fill_node(campaign);
+        require_agreement(campaign);
+        require_same_values(campaign);
+    }
 }
 
 static void observe(void *context, unsigned node)
@@ -940,6 +950,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
         COUNT(steps[i], name);
     }
     COUNT(slow_nats, "quiet only after learning NATs");
+    COUNT(left_full, "joint: nodes left full");
     COUNT(invited, "joint: guests invited");
     COUNT(expired, "joint: members expired");
     COUNT(expiries, "joint: expiries shown");

@@ -44,6 +44,7 @@ struct campaign_coverage {
     uint64_t excused_runs;     /* and any of them. */
     uint64_t steps[OPERATOR_STEPS];
     uint64_t slow_nats; /* Runs that needed more time to fall quiet. */
+    uint64_t left_full; /* Runs in which a node stayed full, and behind. */
     uint64_t invited;
     uint64_t expired;  /* Members. */
     uint64_t expiries; /* Of values, as nodes have shown them. */

@@ -16,6 +16,7 @@ struct campaign_node {
     uint64_t steady_ms;  /* Since then it has run, and no fault has met it. */
     uint64_t reached_ms; /* Just after a box last had a way to it; 0: none had. */
     struct counts *had;  /* By node: what each had at this one's start. NULL once it is ready. */
+    uint64_t received;   /* The bytes that had a way to it since the faults ended. */
     bool was_ready;      /* In any process. */
     bool is_complete;    /* Its present store has been ready and in step, on a good disk. */
     bool is_out;         /* It was removed, and that is judged. */
@@ -84,6 +85,11 @@ void return_require(struct campaign *campaign);
 /* Whether a member knows that node has left. Then the node must know it too. */
 bool return_is_known_as_left(struct world *world, unsigned node);
 void return_require_told(struct world *world);
+
+/* campaign_lasting.c, I13 and I17. The first leaves one node of a quiet cluster full for ten
+ * minutes, and then gives it room. Call the second while nodes stay apart. */
+void lasting_fill_node(struct campaign *campaign);
+void lasting_require_no_silence(struct campaign *campaign);
 
 /* campaign_ready.c, I15: call ready_judge() after each run of a node. */
 void ready_judge(struct campaign *campaign, unsigned node);

@@ -53,6 +53,8 @@ bool traffic_pass(void *context, unsigned from, unsigned to, const struct gossip
         return false;
     if (campaign->is_calm && ++campaign->calm_sent % JUDGED_EVERY == 0)
         judge_sum(campaign);
+    if (campaign->is_calm && traffic_has_way(campaign, from, to))
+        campaign->nodes[to].received += datagram->size;
     if (campaign->plan->is_joint && traffic_has_way(campaign, from, to) &&
         datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
         kind == DATAGRAM_BOX)
@@ -80,6 +82,21 @@ static uint64_t commits(struct world *world)
     return sum - done.absence_saves;
 }
 
+/* Grows when a running node first meets a peer, and when it learns that all know a revocation. */
+static uint64_t count_meetings(struct world *world)
+{
+    uint64_t count = 0;
+
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        const struct gossip *gossip = world_gossip(world, i);
+
+        for (size_t j = 0; gossip != NULL && j < gossip->node->peers.count; j++)
+            count += gossip->node->peers.items[j]->has_boot;
+        count += gossip != NULL ? gossip->node->revocations.complete : 0;
+    }
+    return count;
+}
+
 /* In an idle cluster, nodes must save nothing, and send little more than signs of life. */
 void traffic_require_idle(struct campaign *campaign)
 {
@@ -88,6 +105,7 @@ void traffic_require_idle(struct campaign *campaign)
     struct virtual_network_stats after;
     uint64_t commits_before;
     uint64_t addresses = world->stats.address_saves;
+    uint64_t meetings = count_meetings(world);
     bool is_learning;
     uint64_t nodes = world_members_up(world);
     /* Each node asks up to three peers every 30 s, as many again if it has not slowed down yet, and
@@ -96,9 +114,11 @@ void traffic_require_idle(struct campaign *campaign)
     /* Each node also asks at least one peer every 33 s. */
     uint64_t needed = nodes > 1 ? nodes * (IDLE_MS / 33000) * 2 : 0;
 
-    /* With a limit of absence of seconds, both sides of an exchange can ask for a receipt. */
+    /* With a limit of absence of seconds, both sides of an exchange can ask for a receipt. Each
+     * node also asks for reports four times within that limit, and gets an answer. */
     if (campaign->plan->options.absent_ms > 0)
-        allowed *= 3;
+        allowed =
+            3 * allowed + nodes * 2 * (4 * (uint64_t)IDLE_MS / campaign->plan->options.absent_ms);
     /* Nodes that differ also send lists, receipts and hashes, and try a floor now and then. */
     if (campaign->is_apart)
         allowed *= 4;
@@ -106,6 +126,11 @@ void traffic_require_idle(struct campaign *campaign)
     virtual_network_stats(world_network(world), &before);
     world_run(world, IDLE_MS);
     virtual_network_stats(world_network(world), &after);
+    /* Two nodes that meet for the first time have news to save, so the cluster was not idle. */
+    if (count_meetings(world) > meetings) {
+        traffic_require_idle(campaign);
+        return;
+    }
     /* Two nodes behind NATs can find each other late, and each saves the other's address. */
     addresses = world->stats.address_saves - addresses;
     is_learning = after.lost_at_nats > (addresses > 0 ? 0 : before.lost_at_nats) &&

@@ -2,6 +2,7 @@
 campaign_sources = files(
   'campaign.c',
   'campaign_health.c',
+  'campaign_lasting.c',
   'campaign_limits.c',
   'campaign_living.c',
   'campaign_operator.c',
@@ -33,6 +34,8 @@ programs = {
   'plan': {},
   'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false},
 }
+
+scripts = {'known_failures': {'args': [simulate], 'timeout': 300, 'sanitized': false}}
 
 # Campaigns reach the deepest calls of a node, such as those for forks, evictions and floors.
 if not is_sanitized

@@ -103,6 +103,7 @@ struct plan {
     enum layout_kind layout;
     bool is_joint; /* Nodes run as `gossip node` with plan_settings(), and join their parents. */
     bool has_limits;
+    bool fills_node;            /* At the very end, one node has a full disk for ten minutes. */
     unsigned ttl_percent;       /* How many puts expire, */
     unsigned received_percent;  /* and how many publications wait for members. */
     unsigned condition_percent; /* Of puts and deletes. */

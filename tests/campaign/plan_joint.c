@@ -20,6 +20,7 @@ enum {
     FAULTS_MAX = 60, /* Actions that stay of the plan with retention. */
     STORE_MAX_EVERY = 16,
     STORE_MAX_REST = 13, /* The seeds with this remainder have --store-max. */
+    FULL_EVERY = 11,     /* One seed in so many leaves a node full. */
     WILD_MS = 300 * SECOND_MS,
 };
 
@@ -373,6 +374,7 @@ void plan_draw_joint(struct plan *plan, uint64_t seed)
     }
     if (!is_large && seed % STORE_MAX_EVERY == STORE_MAX_REST)
         draw_store_max(&drawing);
+    plan->fills_node = !is_large && seed % FULL_EVERY == 0;
     plan_sort(plan);
 }
 

@@ -130,6 +130,63 @@ class DiskTest(RetentionFixture):
             wait_until(lambda number=number: self.call("a", "delete", f"k{number}").code == 0, "deletes")
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
 
+    def fall_behind_deleted_load(self):
+        """The shop b is stopped. It is full of values that a has deleted, and has an event that a lacks."""
+        a, b = self.pair()
+        b.end()
+        b = self.up("b", *LIMIT, join=a)
+        self.do("a", "load", "--no-header", "-", stdin=b"".join(b"p/%d,%s\n" % (i, b"v" * 30000) for i in range(150)))
+        for i in range(150):
+            self.do("a", "delete", f"p/{i}")
+        self.do("a", "put", "price", "new")
+        wait_until(lambda: "present-values.md" in self.do("b", "status"), "the shop advises")
+        self.assertIn("raise the limit and restart", self.do("b", "status"))
+        wait_until(lambda: 'gossip_problem{problem="stuck"} 1' in self.metrics("a"), "the office tells")
+        self.assertEqual([self.request("a", path).status for path in ("/healthz", "/readyz")], [200, 200])
+        b.end()
+        a.end()
+        b = self.up("b")
+        self.do("b", "put", "sale", "unsent")
+        b.end()
+        return self.up("a")
+
+    def require_present_values(self, name):
+        self.follow(name, "a")
+        self.follow("a", name)
+        for node in name, "a":
+            self.assertEqual(self.do(node, "keys").split(), ["key", "price", "sale"])
+        wait_until(lambda: self.call(name, "publish", "again").code == OK, "writes again")
+        self.assertEqual(self.one("a", "status")["floor"]["events"], 0)
+
+    def test_higher_limit_gets_past_deleted_load(self):
+        a = self.fall_behind_deleted_load()
+        for limit in "64MiB", "4MiB":
+            b = self.up("b", "--store-max", limit, join=a)
+            self.require_present_values("b")
+            b.end()
+
+    def test_file_of_values_gets_past_deleted_load(self):
+        a = self.fall_behind_deleted_load()
+        self.up("helper", "--absent-after", "5s", join=a)
+        self.follow("helper", "a")
+        wait_until(lambda: self.prune("helper", "--older-than", "0s")[1] == 0, "all is pruned")
+        self.do("helper", "export", self.path("values"))
+        self.do("helper", "leave")
+        self.do("b", "import", "--drop-values", self.path("values"))
+        self.init("new", cluster=self.path("a/cluster.key"))
+        self.do("new", "import", self.path("values"))
+        for name in "b", "new":
+            self.up(name, *LIMIT, join=a)
+            self.require_present_values(name)
+
+    def test_status_shows_transfer_of_values(self):
+        a = self.up("a", "--rate-max", "100kB/s")
+        self.do("a", "load", "--no-header", "-", stdin=b"".join(b"p/%d,%s\n" % (i, b"v" * 30000) for i in range(300)))
+        self.prune("a", "--keep", "1")
+        self.up("b", join=a)
+        wait_until(lambda: self.one("b", "status")["floor"].get("transfer_values", 0) > 0, "values arrive")
+        self.assertRegex(self.do("b", "status"), r"\ntransfer +[0-9.]+ [kM]B so far, with [1-9][0-9]* values\n")
+
     def test_fork_waits_for_its_author(self):
         """b holds a large branch of a, which is off. Its room is free once a has written it again."""
         a, b = self.pair(*LIMIT)

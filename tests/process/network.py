@@ -439,6 +439,7 @@ class NetworkTest(unittest.TestCase):
         system("nft", "add rule ip t f ip daddr 10.8.0.2 udp length > 420 drop")
         nodes[0].gossip("publish", "x" * 5000)
         fires("GossipStuck", 2)
+        fires("GossipStuck", 1)
         self.assertIn("this node is stuck: it lacks n1:", nodes[1].gossip("status"))
         until(lambda: "kind=stuck" in "".join(nodes[1].lines("trouble")), "the log tells")
         system("nft", "flush chain ip t f")

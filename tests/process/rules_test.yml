@@ -28,7 +28,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, problem: stuck}
             exp_annotations:
-              description: A member has events that do not arrive here. gossip status names them.
+              description: Events do not arrive here, or at a member, whose disk may be full. gossip status names the node.
       - eval_time: 5m
         alertname: GossipStuck
   - interval: 1m

@@ -149,7 +149,7 @@ FIELD_OWNERS = {
     "members/absence": ["absence", "gossip_node.absences_ms"],
     "members/cuts": ["reports.cut_ms"],
     "members/holdings": ["holdings"],
-    "members/lacks": ["lack", "holdings.ours", "holdings.theirs"],
+    "members/lacks": ["lack", "holdings.ours", "holdings.theirs", "holdings.paged_ms"],
     "members/renewals": ["keyring.cluster", "keyring.missed_generation"],
     "members/revocations": ["revocations", "holdings.records", "holdings.revocations"],
     "members/standing": ["own_standing", "peers.out_count"],

@@ -36,7 +36,7 @@ static const struct {
     {"Holder", "{@holder}"},
     {"Disk", "{@room,overtaken:[string]}"},
     {"Floor", "{events:integer,clock:Clock,kept:integer,taken:integer,gap:string,"
-              "gap_peer:string|null}"},
+              "gap_peer:string|null,transfer_bytes?:integer,transfer_values?:integer}"},
     {"Status",
      "{node:string,version:string,cluster:string,key:string,author:string,author_id:string,"
      "epoch:string,address:string|null,boot:integer,clock:Clock,read_only:boolean,start:Start,"

@@ -464,6 +464,9 @@ void world_raise_limit(struct world *world, unsigned factor);
 /* Whether all members that are up show the same values. False if one cannot answer now. */
 bool world_values_agree(struct world *world);
 
+/* Whether both nodes can answer, and show different values. */
+bool world_values_differ(struct world *world, unsigned first, unsigned second);
+
 /* Whether node is up, has not left and was not evicted. */
 bool world_takes_part(const struct world *world, unsigned node);
 unsigned world_members_up(const struct world *world); /* How many do. */

@@ -117,6 +117,15 @@ static bool trace_values(struct world_node *node, struct trace *trace)
     return world_end_read(node, found);
 }
 
+bool world_values_differ(struct world *world, unsigned first, unsigned second)
+{
+    struct trace traces[2] = {{0}};
+
+    return world_can_read(&world->nodes[first]) && trace_values(&world->nodes[first], &traces[0]) &&
+           world_can_read(&world->nodes[second]) &&
+           trace_values(&world->nodes[second], &traces[1]) && traces[0].hash != traces[1].hash;
+}
+
 void world_judge_finality(struct world *world)
 {
     unsigned *nodes = room_new(world->count * sizeof(*nodes));
