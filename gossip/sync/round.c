@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/pace.h"
@@ -16,6 +17,8 @@ enum {
     WATCH_MS = 20000,
     /* In each period, so many members are asked that may lack a revocation. */
     CONFIRMED_AT_ONCE = 3,
+    /* The least pause between routine exchanges with a peer that takes no events. */
+    STUCK_PAUSE_PERIODS = 15,
 };
 
 /* Finds the peer that this node watches: the next alive one in the order of keys, and after the
@@ -84,6 +87,9 @@ static bool is_candidate(const struct gossip_node *node, const struct peer *peer
         return false;
     if (flow_busy_until(node, peer) > node->now_ms)
         return false; /* The exchange would only wait behind the data that flows. */
+    if (lacks_takes_nothing(node, peer) &&
+        node->now_ms < peer->asked_ms + node_periods(node, STUCK_PAUSE_PERIODS))
+        return false;
     return !presence_leaves_to_gateway(node, peer);
 }
 

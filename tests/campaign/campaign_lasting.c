@@ -115,25 +115,20 @@ static void require_reports(struct campaign *campaign, unsigned full)
     text_clear(&reason);
 }
 
-/* A node is full once it has used up the room that it holds back. Slow links make that take long.
- */
-static void await_standstill(struct world *world, unsigned node)
-{
-    size_t before;
-
-    do {
-        before = world->checker->nodes[node].delivery_count;
-        world_run(world, 2 * (uint64_t)MINUTE_MS);
-    } while (world->checker->nodes[node].delivery_count > before);
-}
-
 static void judge_full(struct campaign *campaign, unsigned full, unsigned writer)
 {
     struct world *world = campaign->world;
-    uint64_t before = campaign->nodes[full].received;
+    size_t deliveries;
+    uint64_t before;
     uint64_t rate;
 
-    world_run(world, (uint64_t)FULL_SECONDS * SECOND_MS);
+    /* A node is full once it has used up the room that it holds back. On a slow link that takes
+     * long. */
+    do {
+        deliveries = world->checker->nodes[full].delivery_count;
+        before = campaign->nodes[full].received;
+        world_run(world, (uint64_t)FULL_SECONDS * SECOND_MS);
+    } while (world->checker->nodes[full].delivery_count > deliveries);
     if (!world_is_sound(world) || !world_takes_part(world, full) || !is_ahead(world, writer, full))
         return; /* It has made room by pruning. */
     campaign->coverage.left_full++;
@@ -161,7 +156,7 @@ void lasting_fill_node(struct campaign *campaign)
     world_run(world, MINUTE_MS);
     world_fill_disk(world, full, 0);
     write_values(campaign, writer);
-    await_standstill(world, full);
+    world_run(world, 2 * (uint64_t)MINUTE_MS);
     judge_full(campaign, full, writer);
     world_fill_disk(world, full, UINT64_MAX);
     world_run(world, BACK_MS);

@@ -21,7 +21,7 @@ programs = {
   'honest': {'suites': ['long'], 'quick': false, 'less': {'GOSSIP_TEST_SEEDS': '1'}},
   'hostile': {'suites': ['long']},
   'joins': {'joined': 'worlds', 'timeout': 600},
-  'lasting': {'suites': ['long']},
+  'lasting': {'suites': ['long'], 'quick': false},
   'layouts': {'suites': ['long']},
   'leaving': {'timeout': 600},
   'limited': {'timeout': 600},

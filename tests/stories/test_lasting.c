@@ -234,7 +234,8 @@ static void ignore_floor(struct story *story)
     struct world *world = begin(story, 3, "", "absent-after = 1m\nkeep = 1\n");
 
     world_isolate(world, SHOP);
-    load(world, 3);
+    for (unsigned i = 0; i < 3; i++)
+        put(world, OFFICE, "k", 1);
     world_run(world, MINUTES(3));
     world_rejoin(world, SHOP);
     world_run(world, MINUTES(5));
