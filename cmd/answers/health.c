@@ -93,6 +93,7 @@ const char *health_explain(const struct subject *subject, size_t index,
                            const struct gossip_health *health, struct text *ret_text)
 {
     bool is_self = index == gossip_peer_count(subject->gossip);
+    struct gossip_stats stats;
 
     if (health->progress == GOSSIP_PROGRESS_UNHEARD) {
         text_print(ret_text, "no node has heard it for %s",
@@ -108,6 +109,11 @@ const char *health_explain(const struct subject *subject, size_t index,
     subject_add_author(subject, health->author, ret_text);
     text_print(ret_text, ":%" PRIu64 ", which %s has, and ", health->seq,
                name_of(subject, health->holder));
+    gossip_stats(subject->gossip, &stats);
+    if (is_self && stats.read_only) {
+        text_add(ret_text, "is short of room");
+        return subject_full(subject).remedy;
+    }
     switch (health->progress) {
     case GOSSIP_PROGRESS_STUCK:
         text_print(ret_text, "has not advanced for %s", units_write_roughly(health->for_ms).text);

@@ -24,6 +24,7 @@ enum {
      * go unnoticed. A try can cost a megabyte of traffic. */
     BLIND_TRY_MS = 15 * MINUTE_MS,
     FLOOR_PAUSE_MAX_MS = 60 * MINUTE_MS,
+    VAIN_TRIES_MAX = 3,
     BLOCKED_MS = 10000,
     SMALL_BATCH_BYTES = 65536,
     /* The most steps of pruning after one batch. Together they remove more than a batch can
@@ -235,12 +236,15 @@ static uint64_t blind_pause_ms(const struct room *room)
 int room_probe(struct gossip *gossip)
 {
     const struct room *room = &gossip->room;
+    bool is_freed = gossip->retry_ms == 0; /* By room_note_freed(). */
     struct gossip_usage usage;
     int error;
 
-    if (room->vain_tries == 0 || gossip->retry_ms == 0 ||
-        room->tried_at != gossip->node->delivery ||
+    if (room->vain_tries == 0 || room->tried_at != gossip->node->delivery ||
         room->tried_ms + blind_pause_ms(room) <= service_now_ms(gossip))
+        return GOSSIP_OK;
+    /* A disk can have room again after each failed save, and never enough for the next events. */
+    if (is_freed && (room->is_limited || room->vain_tries < VAIN_TRIES_MAX))
         return GOSSIP_OK;
     if (room->is_limited) {
         error = measure(gossip, &usage);
@@ -248,7 +252,7 @@ int room_probe(struct gossip *gossip)
                                                                               : GOSSIP_ERR_FULL;
     }
     /* Without a limit the store watches a full disk, and room_work() learns when it has room. */
-    if (gossip->options.store_max == 0 && room->is_full)
+    if (gossip->options.store_max == 0 && room->is_full && !is_freed)
         return GOSSIP_ERR_FULL;
     /* If the last ballast did fit and the events did not, it was too small. */
     return save_ballast(gossip, (size_t)SMALL_BATCH_BYTES << least(room->vain_tries, 5));

@@ -164,4 +164,9 @@ void lasting_fill_node(struct campaign *campaign)
         !(gossip_room(world_gossip(world, full), &room) == GOSSIP_OK && room.is_full))
         checker_report(world->checker, INVARIANT_RETURN, "n%u has room again, and does not write",
                        full + 1);
+    /* The usual time for agreement assumes faster links. */
+    if (world->options.rate_max > 0)
+        (void)world_run_until(world, world_in_step,
+                              (uint64_t)VALUES * VALUE_SIZE * world->count * SECOND_MS /
+                                  world->options.rate_max);
 }

@@ -175,6 +175,8 @@ static void test_a_peer_falls_behind_and_its_link_gets_lossy(void **state)
                      2000 + 3 * NODES * PERIOD_MS + STEP_MS);
     for (int i = 0; i < 1000; i++) {
         world->queues[N2].cut = world->time.ms / PERIOD_MS % 3 != 0;
+        if (i % (PERIOD_MS / STEP_MS) == 0) /* By itself a node seldom asks a stuck peer. */
+            (void)gossip_catch_up(world->nodes[N1].gossip);
         run_world(world);
     }
     world->queues[N2].cut = false;
