@@ -11,6 +11,7 @@
 
 #include "cmd/base/allocate.h"
 #include "gossip/base/least.h"
+#include "gossip/library/host.h"
 
 /* By then a node has given up waiting for peers, also for those that had answered. */
 enum { ALONE_MS = 90 * SECOND_MS, LIMITED_MS = 59 * SECOND_MS };
@@ -72,6 +73,19 @@ static bool excuse_limited(const struct campaign *campaign, unsigned number, uns
     return is_excused;
 }
 
+/* The peer may already have cut the fork whose branch the node still holds. */
+static bool is_on_other_branch(struct world *world, unsigned number, unsigned other)
+{
+    const struct checker *checker = world->checker;
+
+    for (uint32_t i = 0; i < checker->history.author_count; i++) {
+        if (checker->history.authors[i].fork != 0 &&
+            checker_is_cut(&checker->nodes[other], i, checker_have(&checker->nodes[number], i)))
+            return true;
+    }
+    return operator_sees_fork(world, number, other);
+}
+
 /* Returns whether any peer answers. */
 static bool judge_yes(struct campaign *campaign, unsigned number)
 {
@@ -90,7 +104,7 @@ static bool judge_yes(struct campaign *campaign, unsigned number)
         bool has_answered = peer->answers > 0 || peer->in_step; /* By an exchange of its own. */
         uint32_t event = peer->state == GOSSIP_PEER_ALIVE && has_answered && !peer->has_left &&
                                  other != UINT_MAX && world_takes_part(world, other) &&
-                                 !operator_sees_fork(world, number, other)
+                                 !is_on_other_branch(world, number, other)
                              ? find_lacking(campaign, number, other)
                              : HISTORY_NONE;
 
@@ -113,12 +127,13 @@ static bool is_in_step(const struct gossip_node *node)
     return false;
 }
 
-/* A store at its limit takes no write, as a full disk does not. It must still have its values. */
-static bool is_only_full(struct gossip *gossip)
+/* A store at its limit takes no write, as a full disk does not. Nor does a node that is leaving.
+ * Both must still have their values. */
+static bool only_cannot_write(struct gossip *gossip)
 {
     struct gossip_room room = {.size = sizeof(room)};
 
-    return gossip_room(gossip, &room) == GOSSIP_OK && room.is_full &&
+    return (host_is_leaving(gossip) || (gossip_room(gossip, &room) == GOSSIP_OK && room.is_full)) &&
            gossip->node->readiness.supply != SUPPLY_LACKING;
 }
 
@@ -147,7 +162,7 @@ void ready_judge(struct campaign *campaign, unsigned number)
         node->was_ready = true;
     } else if (node->is_complete && is_well && world_takes_part(world, number) &&
                most(node->reached_ms, node->steady_ms) + ALONE_MS < world->now_ms &&
-               !is_only_full(machine->gossip)) {
+               !only_cannot_write(machine->gossip)) {
         checker_report(world->checker, INVARIANT_READY,
                        "n%u was complete, hears nobody, and is not ready\n  %s", number + 1,
                        reason.data);
