@@ -20,10 +20,10 @@
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
 
-/* As in the kernel's headers, which musl does not bring. */
+/* As in the kernel's headers, which musl does not bring. Its ioctl() takes 32 bits. */
 #define BTRFS_SUPER_MAGIC 0x9123683E
-#define FS_IOC_GETFLAGS   _IOR('f', 1, long)
-#define FS_IOC_SETFLAGS   _IOW('f', 2, long)
+#define FS_IOC_GETFLAGS   ((unsigned)_IOR('f', 1, long))
+#define FS_IOC_SETFLAGS   ((unsigned)_IOW('f', 2, long))
 #define FS_NOCOW_FL       0x00800000
 
 enum {
