@@ -55,7 +55,7 @@ struct gossip_server {
     struct port probes;
     struct port page;
     struct troubles troubles;
-    struct turns turns;
+    struct loop_turns turns;
     int error;  /* That has stopped it. */
     char *path; /* Of the directory, for after a chdir(). */
     struct process_mark process;

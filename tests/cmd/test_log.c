@@ -661,7 +661,7 @@ static void test_shared_file(void **state)
 static void test_slow_turn_is_named(void **state)
 {
     struct test_time time = make_time();
-    struct turns turns = {0};
+    struct loop_turns turns = {0};
     struct log *log;
     char text[256];
     int ends[2];

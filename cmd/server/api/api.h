@@ -22,7 +22,7 @@ struct inviter;
 struct join_list;
 struct directory;
 struct route;
-struct turns;
+struct loop_turns;
 struct api_stream;
 struct api_lines;
 struct api_wait;
@@ -39,8 +39,8 @@ struct api_options {
      * /metrics does not show the store's calls. */
     const struct gossip_store *counted;
     const struct directory *directory; /* The node's files, for /metrics; may be NULL. */
-    bool has_not_joined;       /* A stopped node that has yet to get the values of its cluster. */
-    const struct turns *turns; /* For /metrics; may be NULL. */
+    bool has_not_joined; /* A stopped node that has yet to get the values of its cluster. */
+    const struct loop_turns *turns; /* For /metrics; may be NULL. */
     uint32_t payload_max;
     const struct join_list *joins; /* The nodes to join; may be NULL. */
     struct inviter *inviter;       /* NULL: requests about invitations are refused. */

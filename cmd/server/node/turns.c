@@ -4,13 +4,13 @@
 
 enum { SLOW_US = 1000000, WINDOW_US = 300000000 };
 
-void turns_begin(struct turns *turns, uint64_t now_us)
+void turns_begin(struct loop_turns *turns, uint64_t now_us)
 {
     turns->began_us = turns->noted_us = now_us;
     turns->work_us = 0;
 }
 
-void turns_note(struct turns *turns, const char *work, uint64_t now_us)
+void turns_note(struct loop_turns *turns, const char *work, uint64_t now_us)
 {
     if (now_us - turns->noted_us > turns->work_us) {
         turns->work_us = now_us - turns->noted_us;
@@ -19,7 +19,7 @@ void turns_note(struct turns *turns, const char *work, uint64_t now_us)
     turns->noted_us = now_us;
 }
 
-void turns_end(struct turns *turns, struct log *log)
+void turns_end(struct loop_turns *turns, struct log *log)
 {
     uint64_t took_us = turns->noted_us - turns->began_us;
     uint64_t window = turns->noted_us / WINDOW_US;
@@ -38,7 +38,7 @@ void turns_end(struct turns *turns, struct log *log)
     log_end(log);
 }
 
-uint64_t turns_longest_us(const struct turns *turns)
+uint64_t turns_longest_us(const struct loop_turns *turns)
 {
     return most(turns->longest_us[0], turns->longest_us[1]);
 }

@@ -8,7 +8,7 @@
 #include "cmd/server/node/log.h"
 
 /* All zero: there was no turn yet. */
-struct turns {
+struct loop_turns {
     uint64_t began_us;
     uint64_t noted_us;
     const char *work; /* The longest part of this turn, and its time. */
@@ -19,11 +19,11 @@ struct turns {
 
 /* Call turns_note() after each part of a turn, with a name that lasts. turns_end() logs a turn that
  * has taken over a second. */
-void turns_begin(struct turns *turns, uint64_t now_us);
-void turns_note(struct turns *turns, const char *work, uint64_t now_us);
-void turns_end(struct turns *turns, struct log *log);
+void turns_begin(struct loop_turns *turns, uint64_t now_us);
+void turns_note(struct loop_turns *turns, const char *work, uint64_t now_us);
+void turns_end(struct loop_turns *turns, struct log *log);
 
 /* The longest turn of the last five to ten minutes. */
-uint64_t turns_longest_us(const struct turns *turns);
+uint64_t turns_longest_us(const struct loop_turns *turns);
 
 #endif
