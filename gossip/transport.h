@@ -41,7 +41,18 @@ struct gossip_transport_stats {
     uint64_t overrun; /* The kernel dropped them: we were too slow, or their checksum was wrong. */
 };
 
-/* Functions of a transport. */
+/*
+ * Functions of a transport. examples/transport_serial.c has them for a stream of bytes.
+ *
+ * A transport must carry datagrams of at least GOSSIP_HELLO_SIZE (512) bytes. A node sends up to
+ * GOSSIP_DATAGRAM_MAX (1,200), and changes to smaller datagrams if the large ones get lost.
+ *
+ * If your medium has no IP addresses, make them up: for example, ip[0] = 0xfd, the number of the
+ * station in the last bytes, and port 1. Nodes save addresses and pass them on, so an address must
+ * mean the same station at every node, also after a restart. Avoid port 0, the addresses :: and
+ * ::ffff:0.0.0.0, and fe80::/64, which have meanings of their own. If you cannot reach the address
+ * of a datagram, drop it.
+ */
 struct gossip_transport_ops {
     /* A descriptor that is readable when a datagram may wait; -1 if there is none. */
     int (*poll_fd)(struct gossip_transport *transport);
