@@ -195,7 +195,7 @@ def check_other_builds(root, place, compiler, prefix, packages):
     (headers / "asm").symlink_to(f"/usr/include/{run('gcc', '-print-multiarch').strip()}/asm")
     run("protoc-c", f"--proto_path={prefix}/share/gossip", f"--c_out={headers}", "wire.proto")
     run("musl-gcc", "-std=c11", "-D_GNU_SOURCE", '-DGOSSIP_VERSION="0"', "-DGOSSIP_OWN_VERSION=0",
-        "-fsyntax-only", "-Wpedantic", "-Werror", f"-I{root}", f"-I{headers}",
+        "-fsyntax-only", "-Wpedantic", "-Werror", f"-I{root}", f"-isystem{headers}",
         *(path for folder in ("gossip", "store", "transport", "cmd") for path in (root / folder).rglob("*.c")))
     # From 2.38 on, glibc gives old functions such as strtol() new symbols.
     if int(os.confstr("CS_GNU_LIBC_VERSION").split(".")[1]) < 38:
