@@ -398,8 +398,11 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
 
         if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
             continue;
-        if (lacks_takes_nothing(node, peer))
-            continue; /* It would drop these too. It pulls them when it can. */
+        /* A peer that takes nothing would drop these too, and pulls them when it can. But one that
+         * has all earlier events of this author may only be stuck on another author. */
+        if (lacks_takes_nothing(node, peer) &&
+            gossip_vclock_get(&peer->holdings.clock, number) + 1 < first)
+            continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
             plan_check(node, peer);
         if (!flow_admit_push(node, peer))
