@@ -11,8 +11,9 @@ static void each_socket_has_its_routes(struct story *story)
 {
     static const char *const allowed[] = {
         [API_WRITER] = " publish put putMany delete ",
-        [API_READER] = " get keys view log watch wait clock relation peers members status live "
-                       "getMany start problems describe health readiness metrics "};
+        [API_READER] =
+            " get keys view log watch wait clock relation peers members status live "
+            "history planUndo getMany start problems describe health readiness metrics "};
 
     open_api(story, 1, 0);
     for (const struct route *route = routes; route < routes + route_count; route++) {
