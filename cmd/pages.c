@@ -111,7 +111,7 @@ static void put_verb(const struct command *command)
     put_paragraphs(command->text);
     putchar('\n');
     if (!command->nowhere)
-        put_option("dir", "D", "the node's directory (else GOSSIP_DIR)");
+        put_option("dir", "D", command_dir_text(command));
     for (; option && option->name; option++)
         put_option(option->name, option->value, option->text);
     if (command->json)
@@ -173,12 +173,15 @@ static void put_command(void)
     put_paragraphs(command_topic("exit"));
     printf("\n# FILES\n\n");
     put_paragraphs(command_topic("files"));
-    printf("\n# ENVIRONMENT\n\n*GOSSIP_DIR*\n\tThe node's directory where *--dir* does not name "
-           "it.\n\n*NO_COLOR*\n\tWhere it is set and not empty, nothing is coloured.\n\n"
-           "*TERM*\n\tWhere it is *dumb*, empty or not set, nothing is coloured.\n\n"
-           "# EXAMPLES\n\n```\n  gossip dev\n  gossip init --dir n1 --name n1\n"
-           "  gossip node --dir n1 --listen 127.0.0.1:7001 &\n  gossip publish --dir n1 hello\n"
-           "  gossip log --dir n1\n```\n\n");
+    printf(
+        "\n# ENVIRONMENT\n\n*GOSSIP_DIR*\n\tThe node's directory where *--dir* does not name "
+        "it.\n\n*XDG_DATA_HOME*\n\tWithout either, the directory is *gossip* in this one, or else "
+        "in "
+        "~/.local/share.\n\n*NO_COLOR*\n\tWhere it is set and not empty, nothing is coloured.\n\n"
+        "*TERM*\n\tWhere it is *dumb*, empty or not set, nothing is coloured.\n\n"
+        "# EXAMPLES\n\n```\n  gossip dev\n  gossip init --dir n1 --name n1\n"
+        "  gossip node --dir n1 --listen 127.0.0.1:7001 &\n  gossip publish --dir n1 hello\n"
+        "  gossip log --dir n1\n```\n\n");
     put_see_also(GROUP_HELP);
 }
 
@@ -365,6 +368,8 @@ static bool renew_page(void)
 /* Other nodes choose keys. Offer only those in which no character means anything to a shell. */
 #define ONLY_PLAIN_KEYS " 2>/dev/null | grep -x '[[:alnum:]_./][[:alnum:]_./:+,-]*'"
 
+#define SHELL_DIRECTORY "${GOSSIP_DIR-${XDG_DATA_HOME:-$HOME/.local/share}/gossip}"
+
 static void put_options(const struct command *command, const char *before)
 {
     if (!command->nowhere)
@@ -455,7 +460,7 @@ static void put_bash(void)
         "    done\n"
         "}\n\n"
         "_gossip() {\n"
-        "    local line=${COMP_LINE:0:COMP_POINT} word verb= directory=$GOSSIP_DIR options "
+        "    local line=${COMP_LINE:0:COMP_POINT} word verb= directory=" SHELL_DIRECTORY " options "
         "offers words i\n"
         "    local -a typed\n"
         "    # By spaces alone: a dot has a colon, at which bash would part it.\n"
@@ -571,10 +576,12 @@ static void put_zsh(void)
     }
     fputs("    )\n    _describe verb verbs\n}\n\n"
           "_gossip_nodes() { _files -/ }\n\n"
-          "_gossip_clock() { gossip clock --dir \"${opt_args[--dir]:-$GOSSIP_DIR}\" 2>/dev/null | "
+          "_gossip_clock() { gossip clock --dir \"${opt_args[--dir]:-" SHELL_DIRECTORY
+          "}\" 2>/dev/null | "
           "sed 's/{//;s/}.*//' }\n\n"
           "_gossip_dots() { local -a dots=(${=\"$(_gossip_clock)\"}); compadd -a dots }\n\n"
-          "_gossip_keys() { compadd -- $(gossip keys --dir \"${opt_args[--dir]:-$GOSSIP_DIR}\" "
+          "_gossip_keys() { compadd -- $(gossip keys --dir \"${opt_args[--dir]:-" SHELL_DIRECTORY
+          "}\" "
           "--limit 1000 --timeout 0 -- \"$PREFIX\"" ONLY_PLAIN_KEYS ") }\n\n"
           "_gossip_authors() { local -a dots=(${=\"$(_gossip_clock)\"}); compadd ${dots%:*} }\n\n"
           "_gossip() {\n    if ((CURRENT == 2)); then\n        _gossip_verbs\n        return\n"
@@ -653,11 +660,11 @@ static void put_fish(void)
     fputs("# Completion of gossip for fish, made when it was built.\n\n"
           "function __gossip_ask\n"
           "    set -l words (commandline -opc)\n"
-          "    set -l directory $GOSSIP_DIR\n"
+          "    set -l directory\n"
           "    if set -l at (contains -i -- --dir $words)\n"
-          "        set directory $words[(math $at + 1)]\n"
+          "        set directory --dir $words[(math $at + 1)]\n"
           "    end\n"
-          "    gossip $argv[1] --dir \"$directory\" $argv[2..-1]\n"
+          "    gossip $argv[1] $directory $argv[2..-1]\n"
           "end\n\nfunction __gossip_keys\n"
           "    __gossip_ask keys --limit 1000 --timeout 0 -- (commandline -ct)" ONLY_PLAIN_KEYS "\n"
           "end\n\nfunction __gossip_dots\n"

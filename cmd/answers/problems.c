@@ -161,8 +161,8 @@ void problems_explain_start(const struct gossip_start *start, struct text *ret_t
                        "%" PRIu64 " s this node goes on without an answer",
                        seconds);
         else if (start->answered == start->asked)
-            text_add(ret_text, ": other nodes have answered; this node still listens for another "
-                               "process with its key");
+            text_add(ret_text, ": other nodes have answered; this node still makes sure that no "
+                               "copy of it is running");
         else
             text_print(ret_text,
                        ": %u of %u nodes have answered which of this node's events they have; in "

@@ -6,13 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/args/defaults.h"
+#include "store/base/explanation.h"
 #include "cmd/base/text.h"
 #include "gossip/base/hex.h"
 
-const struct command_option command_option_dir = {.name = "dir",
-                                                  .value = "D",
-                                                  .offers = OFFER_DIRECTORY,
-                                                  .text = "the node's directory (else GOSSIP_DIR)"};
+const struct command_option command_option_dir = {
+    .name = "dir",
+    .value = "D",
+    .offers = OFFER_DIRECTORY,
+    .text = "the node's directory (else GOSSIP_DIR, else ~/.local/share/gossip)"};
 
 static const struct command_option json = {.name = "json"};
 static const struct command_option help = {.name = "help"};
@@ -228,12 +231,35 @@ bool command_line_check_arguments(struct command_line *line, int minimum, int ma
     return !line->ended;
 }
 
+static void choose_directory(struct command_line *line)
+{
+    const char *path = default_directory();
+
+    /* An empty variable usually comes of a mistake in a script. */
+    if (getenv("GOSSIP_DIR")) {
+        command_line_refuse(line,
+                            "GOSSIP_DIR is empty; name the node's directory there or with --dir D");
+    } else if (!path) {
+        command_line_refuse(
+            line,
+            "no directory, and HOME is not set: name the node's with --dir D or in GOSSIP_DIR");
+    } else if (line->command->is_drastic || line->is_drastic) {
+        command_line_refuse(
+            line,
+            "this is hard to undo, so name the node's directory, in GOSSIP_DIR or as in --dir %s",
+            shell_word(path).text);
+    } else {
+        line->directory = path;
+        line->has_default_directory = true;
+    }
+}
+
 bool command_line_check_directory(struct command_line *line)
 {
     if (line->ended)
         return false;
     if (!line->directory)
-        command_line_refuse(line, "no directory: name the node's with --dir D or in GOSSIP_DIR");
+        choose_directory(line);
     else if (!*line->directory)
         command_line_refuse(line, "the name of the directory is empty");
     return !line->ended;

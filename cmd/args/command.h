@@ -9,7 +9,7 @@
 #include "cmd/base/json_fields.h"
 #include "gossip/limits.h"
 
-/* Groups of verbs, in the order of help. Each has a page in the manual. */
+/* Groups of verbs, in the order of the reference. Each has a page in the manual. */
 enum command_group {
     GROUP_RUN,
     GROUP_EVENTS,
@@ -43,8 +43,9 @@ struct command {
     const char *text;                     /* The description, in paragraphs. */
     const struct command_option *options; /* Its own options; NULL: none. */
     bool nowhere;                         /* It does not take --dir. */
-    bool takes_text;                      /* An argument may begin with a dash. */
-    bool is_long;                         /* It shows its progress on a terminal. */
+    bool is_drastic;  /* It cannot be undone, so it does not use the default directory. */
+    bool takes_text;  /* An argument may begin with a dash. */
+    bool is_long;     /* It shows its progress on a terminal. */
     const char *json; /* What --json prints, in one line; NULL: it does not take --json. */
     const struct json_field *fields; /* Help lists their names after json; NULL: none. */
     const char *notes;               /* More text after the options, in paragraphs; NULL: none. */
@@ -72,9 +73,11 @@ const char *command_topic(const char *name);
 struct command_line {
     const struct command *command;
     char **words;          /* Those that are not read yet; NULL ends them. Reading changes them. */
-    bool is_of_program;    /* It has no abbreviations, no --help, and no GOSSIP_DIR. */
+    bool is_of_program;    /* It has no abbreviations, no --help, and no default directory. */
     bool has_settings;     /* A flag may have a value, as in a configuration file. */
-    const char *directory; /* From --dir or GOSSIP_DIR; NULL if neither is given. */
+    const char *directory; /* From --dir or GOSSIP_DIR; else NULL, until it is checked. */
+    bool has_default_directory;
+    bool is_drastic; /* As in struct command, because of an option. */
     bool json;
     char **arguments; /* The words that are no options; NULL ends them. */
     int count;
@@ -120,7 +123,7 @@ bool command_line_check(struct command_line *line, int minimum, int maximum);
 /* The same without the directory. */
 bool command_line_check_arguments(struct command_line *line, int minimum, int maximum);
 
-/* Checks only the directory. */
+/* Checks only the directory, and chooses the default if none is named. */
 bool command_line_check_directory(struct command_line *line);
 
 /* Prints an error about the command line and sets line->ended. */
@@ -139,6 +142,7 @@ void command_help(const struct command *command);
 
 /* What help says of --json; lent until the next call. */
 const char *command_json_text(const struct command *command);
+const char *command_dir_text(const struct command *command); /* The same for --dir. */
 
 /* Adds the usage without "gossip" and the verb. */
 void command_add_usage(const struct command *command, struct text *text);

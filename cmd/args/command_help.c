@@ -75,11 +75,19 @@ const char *command_json_text(const struct command *command)
     return text;
 }
 
+const char *command_dir_text(const struct command *command)
+{
+    return command->is_drastic ? "the node's directory (else GOSSIP_DIR); this verb has no default"
+                               : command_option_dir.text;
+}
+
 void command_help(const struct command *command)
 {
     struct text usage = {0};
     const struct command_option json = {.name = "json", .text = command_json_text(command)};
-    int width = option_width(&command_option_dir);
+    const struct command_option dir = {
+        .name = "dir", .value = "D", .text = command_dir_text(command)};
+    int width = option_width(&dir);
 
     for (size_t i = 0; command->options && command->options[i].name; i++)
         if (width < option_width(&command->options[i]) &&
@@ -92,7 +100,7 @@ void command_help(const struct command *command)
     if (!command->nowhere || command->options || command->json)
         printf("\n");
     if (!command->nowhere)
-        print_option(&command_option_dir, width);
+        print_option(&dir, width);
     for (size_t i = 0; command->options && command->options[i].name; i++)
         print_option(&command->options[i], width);
     if (command->json)

@@ -117,6 +117,8 @@ void option_add_value(const struct command_option *option, const void *fields, s
 
     if (!option->value && option->size == 1) {
         text_add(text, *(const uint8_t *)field ? "yes" : "no");
+    } else if (option->read == option_read_text && *(const char *const *)field) {
+        text_add(text, *(const char *const *)field);
     } else if (option->read == option_read_word) {
         const char *word = word_at(option->words, *(const unsigned *)field);
 

@@ -351,7 +351,7 @@ void settings_print(const struct settings *settings, const struct command_line *
 {
     if (!print_given(settings, &command_option_dir, text)) {
         print_line(command_option_dir.name, line->directory, text);
-        text_add(text, "# GOSSIP_DIR\n");
+        text_add(text, line->has_default_directory ? "# default\n" : "# GOSSIP_DIR\n");
     }
     for (const struct command_option *option = line->command->options; option->name; option++) {
         struct text value = {0};

@@ -272,8 +272,8 @@ static void tell_wait(struct client *client, const struct directory *directory)
         bool waits = read_wait(directory, &wait);
 
         if (waits && (told_size == 0 || strncmp(wait.data, told, told_size) != 0)) {
-            complain("the event waits: %s", wait.data);
-            told_size = strcspn(wait.data, ":");
+            told_size = strcspn(wait.data, ":"); /* The word before it is for programs. */
+            complain("the write waits, because the node has just started%s", wait.data + told_size);
             told_size = told_size < sizeof(told) ? told_size : sizeof(told);
             memcpy(told, wait.data, told_size);
         }

@@ -123,6 +123,7 @@ static const struct command_option options[] = {
 
 const struct command command_evict = {
     .name = "evict",
+    .is_drastic = true,
     .group = GROUP_RUN,
     .offers = OFFER_AUTHOR,
     .summary = "put out a member whose key is stolen, and cut its events",

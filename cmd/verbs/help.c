@@ -162,36 +162,61 @@ const char *command_topic(const char *name)
     return NULL;
 }
 
+/* The order of `gossip help`: what everybody needs comes first, and repairs come last. */
+static const struct {
+    const char *title;
+    const char *verbs[13];
+} sections[] = {
+    {"Every day",
+     {"init", "node", "invite", "join", "put", "get", "delete", "keys", "publish", "watch",
+      "status", "stop"}},
+    {"More on values and events",
+     {"view", "load", "undo", "resolve", "log", "clock", "relation", "wait"}},
+    {"Experiments", {"dev", "lab"}},
+    {"Looking after a cluster",
+     {"peers", "members", "top", "leave", "remove", "backup", "prune", "compact", "export",
+      "import"}},
+    {"Repairs", {"verify", "restore", "recover", "take-floor", "proof"}},
+    {"Keys and theft", {"key", "renew", "evict", "admit", "dismiss"}},
+    {"This command", {"help", "version"}},
+};
+
 static void print_help(void)
 {
     printf(
         "gossip: nodes that publish signed events to each other, and know which came before which\n"
         "\n"
-        "usage: gossip VERB [--dir D] ...\n");
-    for (enum command_group group = 0; group < GROUPS; group++) {
-        printf("\n%s\n", command_group_title(group));
-        for (size_t i = 0; i < command_count; i++)
-            if (commands[i]->group == group)
-                printf("  %-11s %s\n", commands[i]->name, commands[i]->summary);
+        "usage: gossip VERB [--dir D] ...     `gossip help VERB` explains a verb, with examples\n");
+    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+        printf("\n%s\n", sections[i].title);
+        for (const char *const *verb = sections[i].verbs; *verb; verb++)
+            printf("  %-11s %s\n", *verb, command_find(*verb)->summary);
     }
-    printf(
-        "\n"
-        "GOSSIP_DIR is the default of --dir. `gossip help VERB` explains a verb, with examples.\n"
-        "\n"
-        "Topics:\n");
+    printf("\n"
+           "A verb works on the node in --dir, else in GOSSIP_DIR, else in ~/.local/share/gossip.\n"
+           "\n"
+           "Topics:\n");
     for (size_t i = 0; i < TOPICS; i++)
         printf("  %-11s %s\n", topics[i].name, topics[i].summary);
     printf("\nExamples:\n"
-           "  gossip init --dir n1 --name n1\n"
-           "  gossip node --dir n1 --listen 127.0.0.1:7001 &\n"
-           "  gossip publish --dir n1 hello\n"
-           "  gossip log --dir n1\n");
+           "  gossip init\n"
+           "  gossip node &\n"
+           "  gossip put greeting hello\n"
+           "  gossip get greeting\n");
 }
 
 enum exit_code command_refuse_verb(const char *name)
 {
+    static const char *const meant[][2] = {{"set", "put"},    {"ls", "keys"},   {"list", "keys"},
+                                           {"del", "delete"}, {"rm", "delete"}, {"start", "node"}};
     struct text escaped = {0};
 
+    for (size_t i = 0; i < sizeof(meant) / sizeof(meant[0]); i++) {
+        if (strcmp(name, meant[i][0]) == 0) {
+            complain("there is no verb \"%s\"; did you mean `gossip %s`?", name, meant[i][1]);
+            return EXIT_USAGE;
+        }
+    }
     text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
     complain("there is no verb \"%s\"; verbs come first, and `gossip help` lists them",
              escaped.data ? escaped.data : "");

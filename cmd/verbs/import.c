@@ -473,6 +473,7 @@ static const struct command_option import_options[] = {
 
 const struct command command_import = {
     .name = "import",
+    .is_drastic = true,
     .group = GROUP_FILES,
     .is_long = true,
     .offers = OFFER_FILE,

@@ -4,10 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <stddef.h>
 
+#include "cmd/args/defaults.h"
 #include "cmd/answers/json.h"
 #include "cmd/args/rights.h"
 #include "cmd/base/output.h"
@@ -21,12 +23,23 @@ enum { TIMEOUT_MAX_MS = 3600 * 1000 };
 
 static bool check_name(struct command_line *line, const char *name)
 {
-    if (!name)
-        command_line_refuse(line, "the node needs a name: --name N");
-    else if (!name_is_valid(name, strlen(name)))
+    if (name && !name_is_valid(name, strlen(name)))
         command_line_refuse(
             line, "the name \"%s\" does not fit: 1 to 32 of A-Z a-z 0-9 . _ - are allowed", name);
     return !line->ended;
+}
+
+/* A new user may lack the folders above the default directory. A failure shows at the next step. */
+static void make_parents(const struct command_line *line)
+{
+    char path[PATH_MAX];
+
+    if (!line->has_default_directory)
+        return;
+    for (const char *at = line->directory; (at = strchr(at + 1, '/')) != NULL;) {
+        snprintf(path, sizeof(path), "%.*s", (int)(at - line->directory), line->directory);
+        (void)mkdir(path, 0700);
+    }
 }
 
 static enum exit_code tell(const struct new_node *node, bool json)
@@ -50,8 +63,7 @@ static enum exit_code tell(const struct new_node *node, bool json)
         text_add(&text, "\n");
         if (node->cluster)
             text_print(&text,
-                       "%s admits other nodes: keep it safe, and give it to their init "
-                       "--cluster\n",
+                       "%s admits other nodes: keep it secret, and keep a copy off this machine\n",
                        cluster_path);
     }
     free(cluster_path);
@@ -80,7 +92,7 @@ struct init_options {
 
 static enum exit_code run_init(struct command_line *line)
 {
-    struct init_options options = {0};
+    struct init_options options = {.name = default_name()};
     struct gossip_cluster *cluster = NULL;
     struct new_node node = {.verb = "init"};
     enum exit_code code;
@@ -90,6 +102,7 @@ static enum exit_code run_init(struct command_line *line)
         return line->code;
     keep_secrets_from_dumps();
     node.has_small_pages = wants_small_pages(line);
+    make_parents(line);
     code = options.cluster ? directory_cluster(options.cluster, &cluster) : EXIT_OK;
     if (code == EXIT_OK)
         code = exit_for(new_node_make_keys(&node, options.name, options.rights, cluster));
@@ -108,7 +121,7 @@ static const struct command_option init_options[] = {
     {.name = "name",
      OPTION_TEXT(struct init_options, name),
      .value = "N",
-     .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
+     .text = "1 to 32 of A-Z a-z 0-9 . _ - (from the host name)"},
     {.name = "cluster",
      OPTION_TEXT(struct init_options, cluster),
      .value = "KEYFILE",
@@ -130,7 +143,7 @@ const struct command command_init = {
     .name = "init",
     .group = GROUP_RUN,
     .summary = "make a node: its key, certificate and store",
-    .usage = "--dir D --name N [--cluster KEYFILE] [--rights LIST] [--small-pages] [--json]",
+    .usage = "[--dir D] [--name N] [--cluster KEYFILE] [--rights LIST] [--small-pages] [--json]",
     .text =
         "Makes the directory D and in it a node called N. Without --cluster the node starts a new\n"
         "cluster and writes the cluster's key to D/cluster.key: whoever has that file can admit\n"
@@ -138,7 +151,8 @@ const struct command command_init = {
     .json = "{\"node\":...,\"key\":...,\"cluster\":...,\"dir\":..., "
             "\"cluster_key\":...}",
     .options = init_options,
-    .examples = "  gossip init --dir n1 --name n1\n"
+    .examples = "  gossip init\n"
+                "  gossip init --dir n1 --name n1\n"
                 "  gossip init --dir n2 --name n2 --cluster n1/cluster.key\n",
     .run = run_init,
 };
@@ -156,6 +170,7 @@ static enum exit_code replace_removed(struct new_node *node, const struct gossip
         return EXIT_CONFIGURATION;
     }
     guest->directory = &node->directory;
+    guest->name = guest->name ? guest->name : gossip_identity_name(old);
     guest->old = old;
     guest->spares_old = true;
     error = guest_ask(guest, &node->identity);
@@ -213,8 +228,12 @@ static enum exit_code run_join(struct command_line *line)
     if (code == EXIT_OK && has_file(line->directory, DIRECTORY_KEY) &&
         has_file(line->directory, DIRECTORY_STORE))
         code = join_again(&node, line->directory);
-    if (code == EXIT_OK && !node.identity)
+    if (code == EXIT_OK && !node.identity) {
+        guest.may_rename = !guest.name;
+        guest.name = guest.name ? guest.name : default_name();
+        make_parents(line);
         code = exit_for(new_node_make(&node, line->directory));
+    }
     if (code == EXIT_OK)
         code = tell(&node, line->json);
     new_node_clear(&node);
@@ -226,7 +245,7 @@ static const struct command_option join_options[] = {
     {.name = "name",
      OPTION_TEXT(struct guest, name),
      .value = "N",
-     .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
+     .text = "1 to 32 of A-Z a-z 0-9 . _ - (from the host name)"},
     {.name = "timeout",
      OPTION_SECONDS(struct guest, timeout_ms, 1, TIMEOUT_MAX_MS),
      .value = "TIME",
@@ -239,17 +258,19 @@ const struct command command_join = {
     .name = "join",
     .group = GROUP_RUN,
     .summary = "make a node of a cluster, with an invitation",
-    .usage = "LINE --dir D --name N [--timeout TIME] [--small-pages] [--json]",
+    .usage = "LINE [--dir D] [--name N] [--timeout TIME] [--small-pages] [--json]",
     .text =
         "Makes the directory D and in it a node called N, which the inviter admits to its "
         "cluster.\n"
         "LINE is what `gossip invite` has printed. With -, it is read from standard input, where\n"
         "other users of the machine cannot see it.\n",
-    .notes = "`gossip node` then finds the inviter without --join.\n"
-             "If D has a stopped node that was removed, that gets a new key and keeps its store.\n",
+    .notes =
+        "`gossip node` then finds the inviter without --join. Without --name, a number is added\n"
+        "to the host name if a member has that name already.\n"
+        "If D has a stopped node that was removed, that gets a new key and keeps its store.\n",
     .json = "as init",
     .options = join_options,
-    .examples = "  gossip join gossip1_... --dir n2 --name n2\n"
+    .examples = "  gossip join gossip1_...\n"
                 "  ssh n1 gossip invite --dir n1 | gossip join - --dir n2 --name n2\n",
     .run = run_join,
 };

@@ -90,6 +90,7 @@ static const struct command_option options[] = {
 
 const struct command command_leave = {
     .name = "leave",
+    .is_drastic = true,
     .group = GROUP_RUN,
     .summary = "take this node out of the cluster, for ever",
     .usage = "[--dir D] [--timeout TIME] [--json]",

@@ -107,9 +107,11 @@ const struct command command_node = {
     .name = "node",
     .group = GROUP_RUN,
     .summary = "run a node in the foreground",
-    .text = "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. It\n"
-            "needs --listen. Its log goes to standard error. The first line, event=ready, has the\n"
-            "address. Other verbs talk to the node through D/api.sock.\n",
+    .text =
+        "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. It\n"
+        "listens on UDP port 7001 unless you give --listen. Its log goes to standard error, and\n"
+        "the first line, event=ready, has the address and the directory.\n"
+        "Other verbs talk to the node through D/api.sock.\n",
     .notes =
         "A configuration file has lines such as `store-max = 10GB` and `restorable = yes`, and\n"
         "comments after #. Its relative paths begin at its own directory. A later file wins over\n"
@@ -118,6 +120,7 @@ const struct command command_node = {
         "value in a file brings the default back.\n",
     .options = node_option_table,
     .examples =
+        "  gossip node\n"
         "  gossip node --dir n1 --listen 127.0.0.1:7001\n"
         "  gossip node --dir n2 --listen [::1]:7002 --join localhost:7001\n"
         "  gossip node --dir n3 --listen :7003 --http 127.0.0.1:9464 --page 127.0.0.1:8080\n"

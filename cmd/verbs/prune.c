@@ -74,6 +74,7 @@ static const struct command_option options[] = {
 
 const struct command command_prune = {
     .name = "prune",
+    .is_drastic = true,
     .group = GROUP_FILES,
     .is_long = true,
     .summary = "remove old events that all members have",

@@ -140,6 +140,7 @@ static enum exit_code run_delete(struct command_line *line)
     bool is_many;
 
     command_line_read(line, &writing);
+    line->is_drastic = writing.is_all;
     is_many = writing.prefix || writing.is_all;
     if (!line->ended && writing.only_checks && !is_many)
         command_line_refuse(line, "--check is for --prefix and --all; `gossip get` shows one key");

@@ -871,6 +871,7 @@ static const struct command_option recover_options[] = {
 
 const struct command command_recover = {
     .name = "recover",
+    .is_drastic = true,
     .group = GROUP_FILES,
     .is_long = true,
     .summary = "repair a stopped node whose store is damaged, missing or a copy",

@@ -63,6 +63,7 @@ static const struct command_option options[] = {
 
 const struct command command_remove = {
     .name = "remove",
+    .is_drastic = true,
     .group = GROUP_RUN,
     .offers = OFFER_AUTHOR,
     .summary = "put out members that are gone, and keep what they wrote",

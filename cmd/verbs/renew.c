@@ -537,6 +537,7 @@ static const struct command_option options[] = {
 
 const struct command command_renew = {
     .name = "renew",
+    .is_drastic = true,
     .group = GROUP_RUN,
     .offers = OFFER_WORDS,
     .words = "node cluster",

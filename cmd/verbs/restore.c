@@ -127,6 +127,7 @@ static enum exit_code run(struct command_line *line)
 
 const struct command command_restore = {
     .name = "restore",
+    .is_drastic = true,
     .group = GROUP_FILES,
     .is_long = true,
     .offers = OFFER_FILE,

@@ -31,6 +31,7 @@ static const struct command_option options[] = {
 
 const struct command command_take_floor = {
     .name = "take-floor",
+    .is_drastic = true,
     .group = GROUP_FILES,
     .offers = OFFER_AUTHOR,
     .summary = "go on without the events that a member has pruned too early",

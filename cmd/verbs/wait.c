@@ -73,9 +73,9 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
     if (code == EXIT_NO_NODE) {
         if (stat(path, &status) < 0)
-            complain("no node is up on %s: there is no such directory; `gossip init --dir %s "
-                     "--name NAME` makes one",
-                     path, shell_word(path).text);
+            complain(
+                "no node is up on %s: there is no such directory; `gossip init --dir %s` makes one",
+                path, shell_word(path).text);
         else
             complain("no node is up on %s; if it was started, its log tells why it has ended",
                      path);

@@ -96,8 +96,8 @@ int node_files_open(const char *path, const char *next, struct complaint *compla
     if (errno != ENOENT)
         return complaint_of_errno(complaint, "cannot open the directory", path, next);
     return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
-                         "there is no directory %s; `gossip init --dir %s --name NAME` makes one",
-                         path, shell_word(path).text);
+                         "there is no directory %s; `gossip init --dir %s` makes one", path,
+                         shell_word(path).text);
 }
 
 /* A node belongs to the owner of its key, since only that user may read the key. Without a key it
@@ -157,8 +157,8 @@ int node_files_check(int directory, const char *path, struct complaint *complain
     if (!has_key && !has_store)
         return complaint_set(
             complaint, GOSSIP_ERR_NOT_FOUND,
-            "%s is not the directory of a node; `gossip init --dir %s --name NAME` makes it one",
-            path, shell_word(path).text);
+            "%s is not the directory of a node; `gossip init --dir %s` makes it one", path,
+            shell_word(path).text);
     if (!has_key)
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                              "%s has %s but no %s; restore the key from a copy, or if `init` or "

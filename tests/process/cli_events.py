@@ -46,7 +46,7 @@ class CommandTest(CommandFixture):
         with subprocess.Popen([GOSSIP, "publish", "--dir", second, "two"], stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=environment()) as publish:
             said = publish.stderr.readline().decode()
-            self.assertRegex(said, r"^gossip: the event waits: asking: .* goes on without an answer\n$")
+            self.assertRegex(said, r"^gossip: the write waits, because the node has just started: .* goes on without an answer\n$")
             # Meanwhile all else goes on; and the first answer ends the wait.
             self.assertIn(b"one", gossip("log", "--dir", second).out)
             n1 = self.start(first, "--join", n2.address, "--alone-after", "1ms")
@@ -61,7 +61,7 @@ class CommandTest(CommandFixture):
         n2 = self.start(second, "--alone-after", "5s")
         result = gossip("publish", "--dir", second, "three")
         self.assertEqual((result.code, result.out), (OK, b"n2:3\n"), result)
-        self.assertIn("the event waits: asking", result.err)
+        self.assertIn("the write waits, because the node has just started", result.err)
 
     def test_evidence_is_shown(self):
         """A store whose file was copied is told at once, and the next event opens an epoch."""

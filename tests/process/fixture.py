@@ -58,6 +58,7 @@ def is_sanitized():
 
 def environment(**extra):
     kept = {name: value for name, value in os.environ.items() if name != "GOSSIP_DIR"}
+    kept["XDG_DATA_HOME"] = "/dev/null"  # No test may reach the node of the person who runs it.
     kept.update(extra)
     return kept
 
@@ -197,7 +198,7 @@ class CommandFixture(unittest.TestCase):
         result = gossip("publish", "--dir", directory, text)
         self.assertEqual(result.code, OK, result)
         self.assertRegex(result.out.decode("ascii"), "^%s\n$" % dot)
-        self.assertRegex(result.err, r"\A(gossip: the event waits: [^\n]+\n)?\Z")
+        self.assertRegex(result.err, r"\A(gossip: the write waits, [^\n]+\n)?\Z")
 
     def tree(self, directory):
         """All files of a directory with their bytes, but for the lock."""

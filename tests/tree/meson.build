@@ -19,6 +19,7 @@ scripts = {
   'pages_sessions': {'file': 'pages.py', 'args': [gossip_command, pages, 'Sessions'], 'alone': true,
     'quick': true},
   'prerequisites': {'args': [], 'suites': ['structure']},
+  'two_machines': {'args': [gossip_command, tree / 'README.md'], 'quick': true},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},
 }
 

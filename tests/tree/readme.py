@@ -45,6 +45,7 @@ import time
 from pathlib import Path
 
 EMBED = "cc examples/embed.c $(pkg-config --cflags --libs gossip) -o embed"
+ON_MACHINE = re.compile(r"# On (office|shop):")  # Such blocks are for two_machines.py.
 RUN_ELSEWHERE = {
     "scripts/build": "ordinary_user.py",
     "sudo meson install -C build-release --no-rebuild": "ordinary_user.py",
@@ -110,7 +111,8 @@ def runs_elsewhere(first, lines):
 
 
 def is_marked(lines):
-    return bool(lines) and (lines[0] == NOT_CHECKED or lines[0].startswith(CHECKED_BY))
+    return bool(lines) and (lines[0] == NOT_CHECKED or lines[0].startswith(CHECKED_BY)
+                            or bool(ON_MACHINE.match(lines[0])))
 
 
 def has_steps(text):

@@ -167,6 +167,8 @@ static bool hear(struct visit *visit, uint64_t end_ms, enum invite_outcome *ret_
     return is_heard;
 }
 
+enum { TRY_NEXT_NAME = -1000, NUMBER_MAX = 99 };
+
 static int complain_of_refusal(const struct guest *guest, enum invite_outcome outcome)
 {
     static const char *const reasons[INVITE_OUTCOMES] = {
@@ -184,6 +186,8 @@ static int complain_of_refusal(const struct guest *guest, enum invite_outcome ou
             "wait in-step`, stop it, and try again",
     };
 
+    if (outcome == INVITE_NAME_TAKEN && guest->may_rename)
+        return TRY_NEXT_NAME;
     complain("%s: %s refuses %s: %s", guest->verb, guest->answered, guest->name, reasons[outcome]);
     return outcome <= INVITE_REVOKED ? GOSSIP_ERR_PERMISSION : GOSSIP_ERR_EXISTS;
 }
@@ -252,7 +256,7 @@ int guest_replace_key(const struct directory *directory, const struct gossip_ide
     return error;
 }
 
-int guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
+static int ask_for_name(struct guest *guest, struct gossip_identity **ret_identity)
 {
     struct visit visit = {.guest = guest};
     char explanation[EXPLANATION_SIZE];
@@ -279,4 +283,20 @@ int guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
         identity_succeed(visit.identity, guest->old);
     *ret_identity = visit.identity;
     return GOSSIP_OK;
+}
+
+/* Many small machines come with the same host name. */
+int guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
+{
+    const char *first = guest->name;
+    int error = ask_for_name(guest, ret_identity);
+
+    for (unsigned number = 2; number <= NUMBER_MAX && error == TRY_NEXT_NAME; number++) {
+        snprintf(guest->numbered, sizeof(guest->numbered), "%.*s-%u", GOSSIP_NAME_MAX - 3, first,
+                 number);
+        guest->name = guest->numbered;
+        guest->may_rename = number < NUMBER_MAX;
+        error = ask_for_name(guest, ret_identity);
+    }
+    return error;
 }

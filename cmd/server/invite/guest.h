@@ -19,6 +19,8 @@ struct guest {
     const struct gossip_identity *old; /* The identity that the new one replaces; or NULL. */
     uint64_t old_signed;
     bool spares_old; /* The inviter is not told of old, so it does not evict that key. */
+    bool may_rename; /* Nobody has chosen the name. If a member has it, try NAME-2, NAME-3 ... */
+    char numbered[GOSSIP_NAME_MAX + 1];
     uint32_t timeout_ms;
     char answered[INVITE_ADDRESSES_SIZE]; /* Is set to the address at which the inviter is. */
 };

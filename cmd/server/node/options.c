@@ -8,6 +8,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "cmd/args/defaults.h"
 #include "cmd/args/amount.h"
 #include "cmd/base/loopback.h"
 #include "gossip/node.h"
@@ -222,6 +223,8 @@ static bool check_options(struct command_line *line, struct node_options *option
         command_line_refuse(line, "--check is only for the command");
     if (!command_line_check(line, 0, 0) || !read_http(line, options) || !check_page(line, options))
         return false;
+    if (!options->listen && !line->is_of_program)
+        options->listen = DEFAULT_LISTEN;
     if (!options->listen)
         command_line_refuse(line, "the node needs an address to listen on: --listen ADDR:PORT");
     else if ((options->faults || options->without != 0) && !options->allow_faults)
@@ -291,7 +294,7 @@ const struct command_option node_option_table[] = {
      OPTION_TEXT(struct node_options, listen),
      .value = "ADDR:PORT",
      .text = "where to receive datagrams; an IPv6 address in brackets; :PORT for all addresses; "
-             "with port 0 the system chooses"},
+             "with port 0 the system chooses (" DEFAULT_LISTEN ")"},
     {.name = "join",
      .repeats = true,
      .read = read_joins,

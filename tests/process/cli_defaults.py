@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""What the command does if nobody names a directory, a name or a verb that exists.
+
+usage: cli_defaults.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import json
+import os
+import subprocess
+import sys
+import unittest
+
+from fixture import GOSSIP, OK, USAGE, CommandFixture, gossip
+
+
+class DefaultsTest(CommandFixture):
+    def call(self, *words, **variables):
+        return gossip(*words, env={"HOME": self.root} | variables)
+
+    def test_directory(self):
+        for variables, place in (({"XDG_DATA_HOME": "relative"}, ".local/share/gossip"),
+                                 ({"XDG_DATA_HOME": self.path("a b/c")}, "a b/c/gossip"),
+                                 ({"GOSSIP_DIR": self.path("named")}, "named")):
+            self.assertIn(self.path(place), self.call("init", **variables).out.decode())
+            self.assertEqual(os.stat(self.path(place)).st_mode & 0o777, 0o700)
+            self.check(self.call("clock", **variables), OK, out=b"{}\n")
+        self.assertRegex(self.call("node", "--check").out.decode(),
+                         r"share/gossip +# default\n(.*\n)*listen = :7001 +# default")
+
+    def test_no_guess(self):
+        self.check(self.call("init"), OK)
+        self.check(self.call("clock", GOSSIP_DIR=""), USAGE, err="empty")
+        self.check(self.call("clock", "--dir", ""), USAGE, err="empty")
+        self.check(self.call("clock", HOME=""), USAGE, err="--dir")
+        for line in ("leave", "evict x", "remove x", "renew node", "renew cluster", "prune --keep 1", "take-floor x",
+                     "restore x", "recover", "import x", "delete --all"):
+            self.check(self.call(*line.split()), USAGE, err="--dir " + self.path(".local/share/gossip"))
+
+    def test_name(self):
+        alone = ["unshare", "--map-root-user", "--uts"]
+        if subprocess.run([*alone, "true"], check=False).returncode != 0:
+            self.skipTest("this system does not let us make namespaces")
+        rename = "import os, socket, sys; socket.sethostname(sys.argv[1]); os.execv(sys.argv[2], sys.argv[2:])"
+        for host, name in ("till.example.org", "till"), ("a" * 40 + "-7", "a" * 30 + "-7"), ("a b", "a-b"), ("", "node"):
+            made = subprocess.check_output([*alone, sys.executable, "-c", rename, host,
+                                            GOSSIP, "init", "--json", "--dir", self.path(name)])
+            self.assertEqual(json.loads(made)["node"], name)
+
+    def test_machines_with_one_host_name(self):
+        first = json.loads(self.call("init", "--json").out)
+        self.start(first["dir"])
+        line = self.call("invite", "--uses", "2").out.decode().strip()
+        for number in "23":
+            made = self.call("join", line, "--json", HOME=self.path(number))
+            self.check(made, OK)
+            self.assertEqual(json.loads(made.out)["node"], first["node"][:29] + "-" + number)
+
+    def test_help(self):
+        for typed, meant in ("set", "put"), ("ls", "keys"), ("del", "delete"), ("rm", "delete"):
+            self.check(self.call(typed, "k"), USAGE, err=f"`gossip {meant}`")
+        screen = [line.split()[0] for line in self.call("--help").out.decode().splitlines()[:24] if line]
+        self.assertLessEqual({"init", "node", "invite", "join", "put", "get", "status"}, set(screen))
+        self.assertFalse({"admit", "dismiss", "evict"} & set(screen))
+        self.assertNotRegex(self.call("lab", "list").out.decode(), r"\(S\d")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
