@@ -324,6 +324,7 @@ static enum exit_code load(struct loading *loading)
     bool is_pipe = start < 0;
     enum exit_code code;
 
+    loading->source.is_pipe = is_pipe;
     if (is_pipe && loading->only_checks)
         return check_all(loading, true);
     code = is_pipe ? check_row(loading, NULL, 0, 1) : check_all(loading, false);

@@ -66,8 +66,10 @@ static enum cell split(struct load_csv *csv, const char *at, enum cell state)
 {
     struct text *cells = &csv->cells;
 
-    if (state == CELL_START)
+    if (state == CELL_START) {
         cells->size = 0;
+        csv->has_bare = false;
+    }
     for (; *at || state != CELL_QUOTED; at++) {
         if (state == CELL_QUOTED && *at == '"' && at[1] != '"') {
             state = CELL_CLOSED;
@@ -89,6 +91,7 @@ static enum cell split(struct load_csv *csv, const char *at, enum cell state)
         } else if (state == CELL_BARE || *at != ' ' || (state == CELL_START && !csv->trims)) {
             text_add_char(cells, *at);
             state = CELL_BARE;
+            csv->has_bare = true;
         }
     }
     return cells->failed && !load_input_fail(csv->input, ENOMEM) ? CELL_BROKEN : state;
@@ -166,9 +169,18 @@ static bool try_separators(struct load_csv *csv, const char *line)
 
 static void find_header(struct load_csv *csv)
 {
-    for (unsigned lines = 1; try_separators(csv, line_without_mark(csv)); lines++)
+    size_t last = 0; /* Where the last line begins. */
+
+    for (unsigned lines = 1; try_separators(csv, line_without_mark(csv)); lines++) {
+        /* The open quote may belong to a title, and never be closed. */
+        if (last > 0 && !try_separators(csv, csv->line.data + last) && csv->separator) {
+            csv->titles += lines - 1;
+            return;
+        }
+        last = csv->line.size;
         if (lines == HEADER_LINES_MAX || !add_line(csv))
             break;
+    }
     csv->titles += !csv->separator && strncmp(line_without_mark(csv), "sep=", 4) != 0;
 }
 
@@ -193,16 +205,21 @@ static bool find_separator(struct load_csv *csv, const char *line)
                              "`key;value`, and leave out --no-header");
 }
 
+/* The point in 1.000 may group thousands. */
+static bool has_decimals(const char *cell)
+{
+    const char *point = strrchr(cell, '.');
+
+    return point && strlen(point) != strlen(".000");
+}
+
 /* Whether two cells look like the halves of 2,50 or of "red, large". */
 static bool looks_split(const struct load_csv *csv, const char *left, const char *right)
 {
-    const char *point = strrchr(left, '.');
-    bool has_decimals = point && strlen(point) != strlen(".000");
-
     if (*right == ' ')
         return true;
     return csv->separator == ',' && *left && isdigit((unsigned char)left[strlen(left) - 1]) &&
-           !has_decimals && isdigit((unsigned char)*right);
+           !csv->has_points && !has_decimals(left) && isdigit((unsigned char)*right);
 }
 
 /* A row has an empty cell more than the header. Either it just ends with a separator, or a cell is
@@ -237,7 +254,7 @@ static bool fits_header(struct load_csv *csv, size_t count, size_t width)
                                  count, csv->width);
     if (csv->width == LOAD_COLUMNS)
         return true; /* There is no column that could take up half of a value. */
-    if (count > csv->header_cells && may_be_shifted(csv))
+    if (count > csv->header_cells && csv->has_bare && may_be_shifted(csv))
         return load_input_refuse(csv->input,
                                  "the row has too many cells: %zu for %zu columns; " QUOTE_IT
                                  ", or end the header with a separator if all rows end with one",
@@ -279,6 +296,8 @@ static bool read_cells(struct load_csv *csv, const char *line, struct json_value
         return false;
     if (width == 0 || !fits_header(csv, count, width))
         return false;
+    if (has_decimals(value) && !value[strspn(value, "-.0123456789")])
+        csv->has_points = true;
     if (*key && (*key == ' ' || key[strlen(key) - 1] == ' '))
         return load_input_refuse(
             csv->input, "the key begins or ends with a blank; remove that, or load it as JSON");

@@ -23,6 +23,8 @@ struct load_csv {
     uint64_t first_row;  /* The line of the first row, or 0, */
     size_t row_cells;    /* and its cells. */
     struct text cells;   /* Each ends with a zero byte. */
+    bool has_bare;       /* One of them has text without quotes. */
+    bool has_points;     /* A value had a decimal point, so this file has no decimal commas. */
 };
 
 /* Reads the next row into an empty one. Returns false at the end, or with a fault. */

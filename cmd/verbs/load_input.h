@@ -17,6 +17,7 @@ enum { LOAD_KEY, LOAD_VALUE, LOAD_COLUMNS };
 struct load_source {
     int descriptor;
     const char *names[LOAD_COLUMNS]; /* Of the columns of CSV, or the members of JSON. */
+    bool is_pipe;
     bool has_no_header;
     enum { ENCODING_UNSAID, ENCODING_TEXT, ENCODING_BASE64 } encoding;
     /* Called when a pipe has been silent for a moment. If it returns false, reading fails. */

@@ -13,6 +13,8 @@
 enum { PARTS_MAX = 100000 };
 
 #define SAY_ENCODING "give --encoding base64 for an export of etcd or Consul, or --encoding text"
+#define KEYS_ONLY                                                                                  \
+    "as after --keys-only; export again, or give --encoding base64 to load empty values"
 
 /* What is known of an object while its bytes are gathered. Positions count in those bytes. */
 struct scan {
@@ -233,7 +235,8 @@ static void note_ignored(struct load_json *json, const struct json_members *obje
 static bool read_pair(struct load_json *json, const struct scan *scan,
                       const struct json_members *object, struct json_values *row)
 {
-    const char *const *names = json->input->source->names;
+    const struct load_source *source = json->input->source;
+    const char *const *names = source->names;
     const struct json_member name = json_members_get(object, names[LOAD_KEY]);
     const struct json_member value = json_members_get(object, names[LOAD_VALUE]);
     bool is_of_etcd = is_like_etcd(json, object); /* It leaves an empty value out. */
@@ -252,6 +255,9 @@ static bool read_pair(struct load_json *json, const struct scan *scan,
             "the value is null; write \"\" for an empty one, or \"values\":[] to delete the key");
     json->has_etcd_key = json->has_etcd_key || is_of_etcd;
     json->has_etcd_value = json->has_etcd_value || value.name;
+    /* A pipe is written as it comes, so load_json_doubt() would be too late. */
+    if (!json->has_etcd_value && source->is_pipe && source->encoding == ENCODING_UNSAID)
+        return load_input_refuse(json->input, "the first key has no value, " KEYS_ONLY);
     key = copy_of(name.string, name.size);
     row->items = room_new(sizeof(*row->items));
     row->items[row->count++] = value_of(json, scan, value);
@@ -274,6 +280,14 @@ static bool read_of_view(struct load_json *json, struct json_values *row)
     return row->key != NULL;
 }
 
+/* Whether the object has only what etcd writes around its keys. */
+static bool is_frame_of_etcd(const struct json_members *object)
+{
+    size_t known = 1 + has(object, "more") + has(object, "count");
+
+    return json_members_get(object, "header").kind == KIND_OBJECT && object->count == known;
+}
+
 /* Returns whether the object has a row. */
 static bool read_object(struct load_json *json, const char *start, struct json_values *row)
 {
@@ -285,14 +299,18 @@ static bool read_object(struct load_json *json, const char *start, struct json_v
     if (!gather(json, start, &scan))
         return false;
     json->is_of_view = scan.is_of_view;
+    if (scan.is_of_view && scan.value > 0)
+        return load_input_refuse(
+            json->input,
+            "the row has both a value and the \"values\" of a view; remove one of them");
     if (scan.is_of_view)
         return read_of_view(json, row);
     if (!json_read_members(json->object.data, json->object.size, &object))
         load_input_fail(json->input, ENOMEM);
     has_key = has(&object, json->input->source->names[LOAD_KEY]);
-    if (!has_key && json_members_get(&object, "header").kind == KIND_OBJECT && !has(&object, "kvs"))
+    if (!has_key && is_frame_of_etcd(&object))
         json->is_cut = json->is_cut || json_members_get(&object, "more").kind == KIND_TRUE;
-    else if (!has_key && (has(&object, "reset") || has(&object, "current")))
+    else if (!has_key && scan.value == 0 && (has(&object, "reset") || has(&object, "current")))
         has_row = read_of_view(json, row);
     else
         has_row = read_pair(json, &scan, &object, row);
@@ -348,8 +366,7 @@ const char *load_json_doubt(const struct load_json *json)
     if (json->input->source->encoding != ENCODING_UNSAID)
         return NULL;
     if (json->has_etcd_key && !json->has_etcd_value)
-        return "no key has a value, as after --keys-only; export again, or give --encoding base64 "
-               "to load empty values";
+        return "no key has a value, " KEYS_ONLY;
     if (json->has_padding && json->like_base64 == json->plain)
         return "all values look like base64; " SAY_ENCODING;
     return NULL;

@@ -55,6 +55,8 @@ class LoadTest(CommandFixture):
         self.begin()
         for line, text in ((2, b"key,value,note\npen,2,50,\nink,3,sale\n"), (2, b"key,value,note\npen,2,50,\n"),
                            (2, b"key,value,note\npen,red, large,\n"), (3, b"key,value,note\nink,3,\npen,a,b,\n"),
+                           (3, b"key,value,note\nink,3,-,\npen,2,50,\n"), (2, b'key,value,note\n"pen",2,50,\n'),
+                           (3, b"key,value,note\nink,3.5,\npen,2,50,\n"),
                            (3, b"key,name,value,stock\nbolt,Bolt,1.20,40\nnut,0.30,700\n"),
                            (3, b"key,name,value,stock,\nbolt,Bolt,1.20,40,\nnut,0.30,700,\n")):
             self.check(self.load(text), NO, b"", [f"line {line}:", "cells", "nothing was written"])
@@ -62,7 +64,8 @@ class LoadTest(CommandFixture):
         self.assertEqual(self.held(), {})
         for text in (b"key,value\na1,2.5,\nb,3\n", b"key,value,note\na1,2.5,40,\nb,3,sale,\n",
                      b"key,value,note,\na1,2.5,,\nb,3,50,\n", b'key;value;"two\r\nlines"\r\na1;2.5;\r\nb;3;\r\n',
-                     b"[Prices]\nkey,value\na1,2.5\nb,3\n"):
+                     b"[Prices]\nkey,value\na1,2.5\nb,3\n", b'"Prices\nkey,value\na1,2.5\nb,3\n',
+                     b"key,value,stock\na1,2.5,40,\nb,3,40,\n", b'key,value,stock\n"b","3","40",\n"a1","2.5","",\n'):
             self.warned(self.load(text), out=b"2 keys: 2 written, 0 skipped\n")
             self.assertEqual(self.held(), {"a1": [b"2.5"], "b": [b"3"]})
         self.check(self.load(line_of("k", *(b"%d" % i for i in range(65)))), OK)
@@ -100,6 +103,23 @@ class LoadTest(CommandFixture):
         self.warned(self.load(json.dumps(either).encode(), "--encoding", "text"))
         self.warned(self.load(b'{"key":"b","value": 2.50 ,"n":1}\n{"n":2,"key":"\\u00e4","value":{"value":[1, 2]}}'), '"n"')
         self.assertEqual(self.held(), {"ä": [b'{"value":[1, 2]}'], "b": [b"2.50"], "c": [b"test"]})
+
+    def test_other_json_is_not_taken_for_a_view_or_an_export(self):
+        self.begin()
+        self.verb("put", "k", "v")
+        for row in ({"header": {}, "items": [{"key": "k", "value": "1"}]}, {"name": "k", "value": "1", "current": True},
+                    {"key": "k", "value": "1", "values": []}):
+            self.check(self.load(json.dumps(row).encode()), NO, b"", "nothing was written")
+        self.assertEqual(self.held(), {"k": [b"v"]})
+
+    def test_a_pipe_with_only_the_keys_of_etcd_empties_no_value(self):
+        self.begin()
+        self.verb("put", "b", "v")
+        keys = b'{"header":{"revision":6},"kvs":[{"key":"Yg==","create_revision":2,"mod_revision":2,"version":1}],"count":1}'
+        self.check(gossip("load", "--dir", self.directory, "-", stdin=keys), NO, b"", "--keys-only")
+        self.assertEqual(self.held(), {"b": [b"v"]})
+        self.check(gossip("load", "--dir", self.directory, "--encoding", "base64", "-", stdin=keys), OK)
+        self.assertEqual(self.held(), {"b": [b""]})
 
     def test_previews(self):
         self.begin()
