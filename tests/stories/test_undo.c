@@ -17,10 +17,12 @@
 #include "cmd/sim/checker/checker_state.h"
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/floors/prune.h"
 #include "gossip/library/host.h"
+#include "gossip/library/service.h"
 
 enum { A, B, C, NODES };
-enum { STEPS = 70, RANGE_MAX = 4, KEYS = 3, LOGGED_MAX = 1024, REFUSED = -1 };
+enum { STEPS = 70, BURST = 24, RANGE_MAX = 4, KEYS = 3, LOGGED_MAX = 1024, REFUSED = -1 };
 
 static const char *const keys[KEYS] = {STORY_KEY, STORY_KEY "2", "other"};
 
@@ -30,6 +32,9 @@ static struct {
     unsigned obstacles[UNDO_FORKED + 1];
     unsigned logs[KEY_LOG_GIVEN_UP + 1];
     unsigned puts_of_lacking;
+    unsigned leaps;
+    unsigned thinned;
+    unsigned evictions;
 } met;
 
 /* ---- The oracle. ---- */
@@ -69,12 +74,15 @@ static bool has_copy_before(const struct history *history, const struct history_
 }
 
 /* If the wrong write has replaced one that a fork has cut off, the events that count do not tell
- * the old value, unless the copy had come before. */
+ * the old value, unless the copy had come before. An eviction is meant to take writes away, and no
+ * run has both. */
 static void assert_nothing_hidden(const struct question *question,
                                   const struct history_event *wrong)
 {
     const struct checker *checker = world_checker(question->world);
 
+    if (world_is_evicted(question->world, C))
+        return;
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
         const struct history_event *event = &checker->history.events[i];
 
@@ -389,12 +397,85 @@ static void test_any_history(void **state)
                 met.logs[KEY_LOG_FOUND] > met.logs[KEY_LOG_GIVEN_UP]);
 }
 
+/* Prunes in small steps, and plans between them. It either may leap, or thins the floor as a full
+ * store does. */
+static void prune_and_plan(struct world *world, unsigned node, uint64_t events, bool thins)
+{
+    const struct gossip_retention rules = {
+        .size = sizeof(rules), .keep_events = events, .values_max = 2};
+    struct gossip_pruned pruned;
+    unsigned steps = 0;
+    struct gossip *gossip = world_gossip(world, node);
+    struct gossip_time *time = gossip->options.time;
+    struct checker *checker = world_checker(world);
+
+    world_ask_members(world, node);
+    world_run(world, STORY_SECOND_MS);
+    do {
+        bool is_leaping = gossip->node->floor.leap != NULL;
+        uint64_t side = gossip->node->floor.marks.side;
+
+        assert_true(++steps < 10 * BURST);
+        check_node(world, node);
+        pruned = (struct gossip_pruned){.size = sizeof(pruned)};
+        checker_set_retention(checker, &rules);
+        gossip->room.is_forcing = thins; /* The checker reads this. */
+        assert_int_equal(prune_slice(gossip->node, &rules, thins ? PRUNE_THINNING : PRUNE_LEAPING,
+                                     time->ops->wall_ms(time), &pruned),
+                         GOSSIP_OK);
+        gossip->room.is_forcing = false;
+        checker_set_retention(checker, NULL);
+        met.leaps += is_leaping && gossip->node->floor.marks.side != side;
+    } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
+    met.thinned += gossip->node->floor.marks.is_thinned > 0;
+}
+
+/* A leaps, B thins its floor, and C is evicted, which may take back some of its writes. */
+static void any_floor(struct story *story)
+{
+    struct world *world = story_begin(story, NODES);
+    struct splitmix lots = {story->seed};
+    char *contexts[NODES][KEYS] = {{NULL}};
+
+    for (unsigned round = 0; round < 3; round++) {
+        for (unsigned i = 0; i < BURST; i++) {
+            unsigned node = (unsigned)splitmix_below(&lots, world_members_up(world));
+
+            write_any(world, node, &lots, contexts[node]);
+            world_run(world, UINT64_C(1) << splitmix_below(&lots, 12));
+        }
+        world_run(world, 10 * STORY_SECOND_MS);
+        for (unsigned node = A; node < C; node++)
+            prune_and_plan(world, node, 1 + splitmix_below(&lots, 10), node == B);
+        if (round == 1)
+            met.evictions += world_evict(world, C, A, splitmix_below(&lots, UINT32_MAX));
+        world_run(world, 10 * STORY_SECOND_MS);
+        check_node(world, A);
+        check_node(world, B);
+    }
+    for (unsigned i = 0; i < NODES * KEYS; i++)
+        free(contexts[i / KEYS][i % KEYS]);
+    story_end(story);
+}
+
+static void test_any_floor(void **state)
+{
+    (void)state;
+    memset(&met, 0, sizeof(met));
+    story_tell_of_disks(any_floor);
+    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
+        return;
+    assert_true(met.leaps > 0 && met.thinned > 0 && met.evictions > 0);
+    assert_true(met.puts_of_lacking > 0 && met.verdicts[UNDO_UNKNOWN] > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(fork_hides_the_old_value),
         STORY_TEST(floor_reaches_an_open_plan),
         STORY_TEST(any_history),
+        STORY_TEST(any_floor),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
