@@ -1,6 +1,7 @@
 /*
  * A transport of one's own: two nodes at the ends of a serial line. A pseudo-terminal stands in for
- * the cable. For a real one, open /dev/ttyUSB0 or the like, and set its speed with cfsetspeed().
+ * the cable. For a real one, open /dev/ttyUSB0 or the like with O_NOCTTY, and give tcsetattr() the
+ * raw settings of main() and a speed from cfsetspeed().
  *
  * A line carries bytes, so we mark where each datagram ends, as SLIP does (RFC 1055). We need no
  * checksum and no retries: a node drops a damaged datagram, and asks again for what it lacks.
@@ -176,7 +177,8 @@ static void serial_close(struct gossip_transport *transport)
     free(serial);
 }
 
-/* The transport takes over the descriptor, which may be that of any stream of bytes. */
+/* The transport takes over the descriptor, which may be that of any stream of bytes. With a socket,
+ * ignore SIGPIPE, or the program ends when the other side closes. */
 static struct gossip_transport *serial_open(int line, uint8_t own, uint8_t other)
 {
     static const struct gossip_transport_ops ops = {

@@ -89,6 +89,11 @@ class Static(unittest.TestCase):
         self.assertRegex(licences, r"GNU LESSER GENERAL PUBLIC LICENSE\s+Version 2\.1")
         with tarfile.open(*DIST.glob("*-sources.tar")) as archive:
             sources = "\n".join(archive.getnames())
+            [ours] = (name for name in archive.getnames() if name.startswith("gossip"))
+            with tarfile.open(fileobj=archive.extractfile(ours)) as tree:
+                files = {name.partition("/")[2] for name in tree.getnames()}
+        # The LGPL asks for the means to link the command again.
+        self.assertEqual({"scripts/static", "scripts/mirrors", "docs/how-to/install.md"} - files, set())
         for name in "gossip", "musl", "mimalloc", "libsodium", "protobuf-c", "sqlite3", "jansson", "libmicrohttpd":
             self.assertIn(f"== {name} ", licences)
             self.assertRegex(sources, name + r"_.*\.tar")
