@@ -497,6 +497,20 @@ int floor_sweep(struct gossip_node *node)
     return result;
 }
 
+uint64_t floor_skip_litter(const struct gossip_node *node, uint64_t after)
+{
+    if (!node->floor.marks.is_littered || after >= node->floor.marks.passed)
+        return after;
+    /* Pruning passes the events behind a cut, and they stay readable. */
+    for (const struct author *author = node->authors.cut; author != NULL;
+         author = author->next_cut) {
+        if (author->stored.have > author->stored.floor &&
+            author_is_contested(author, author->stored.have))
+            return after;
+    }
+    return node->floor.marks.passed;
+}
+
 void floor_check(const struct gossip_node *node, const struct sample *sample)
 {
     const struct author *author = sample->author;

@@ -6,7 +6,7 @@
 
 #include "gossip/floors/leap.h"
 #include "gossip/floors/prune.h"
-#include "tests/core/halted.h"
+#include "tests/core/counted_reads.h"
 
 enum { KEYS = 12, ROUNDS = 8, PUTS = KEYS * ROUNDS, BEFORE = 2 };
 
@@ -145,6 +145,41 @@ GUARD(leap_that_nobody_goes_on_with_may_be_swept)
     assert_false(leap_is_running(n1));
 }
 
+/* A leap can leave a million events to the sweep, and to pass them would be one long turn. */
+GUARD(log_does_not_read_what_a_leap_has_left)
+{
+    struct gossip_event event;
+
+    begin();
+    while (floor_now() < BEFORE + PUTS - KEYS)
+        assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+    assert_true(n1->floor.marks.is_littered);
+    count_reads(n1);
+    assert_int_equal(gossip_event_after(world_gossip(halted_world, 0), 0, &event), 1);
+    assert_int_equal(event.dot.seq, floor_now() + 1);
+    assert_in_range(events_shown, 1, KEYS);
+}
+
+GUARD(log_shows_events_behind_a_cut_that_pruning_has_passed)
+{
+    struct gossip_event event;
+
+    halt(2);
+    put(n2, "cut");
+    carry(n2, n1, MESSAGE_PART);
+    prove_fork(n1, n2, 2);
+    commit(n1);
+    put(n1, "a");
+    put(n1, "b");
+    confirm_all();
+    rules = (struct gossip_retention){.keep_events = 1};
+    assert_true(slice().events > 0);
+    assert_true(n1->floor.marks.is_littered);
+    assert_int_equal(gossip_event_after(world_gossip(halted_world, 0), 0, &event), 1);
+    assert_true(event.contested);
+    assert_true(event.delivery < n1->floor.marks.passed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -152,6 +187,8 @@ int main(void)
         GUARD_TEST(restart_after_any_slice_loses_nothing),
         GUARD_TEST(leap_lands_only_if_nothing_has_changed),
         GUARD_TEST(leap_that_nobody_goes_on_with_may_be_swept),
+        GUARD_TEST(log_does_not_read_what_a_leap_has_left),
+        GUARD_TEST(log_shows_events_behind_a_cut_that_pruning_has_passed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
