@@ -204,12 +204,14 @@ void room_note_try(struct gossip *gossip)
     bool is_vain = room->is_held && room->tried_ms != 0 && room->tried_at == gossip->node->delivery;
 
     room->vain_tries = is_vain ? room->vain_tries + 1 : 0;
+    room->vain_ballasts = is_vain ? room->vain_ballasts + room->has_ballast_fit : 0;
+    room->has_ballast_fit = false;
     room->tried_at = gossip->node->delivery;
     room->tried_ms = gossip->node->now_ms;
 }
 
 /* Saves so many bytes and takes them back in one commit. A store with a reserve refuses that before
- * it writes anything. */
+ * it writes anything, if the bytes fit into its cache. For SQLite, 2 MiB do not. */
 static int save_ballast(struct gossip *gossip, size_t size)
 {
     struct gossip_store *store = gossip->options.store;
@@ -221,6 +223,7 @@ static int save_ballast(struct gossip *gossip, size_t size)
     int error = ballast == NULL ? GOSSIP_ERR_NOMEM : store->ops->save(store, records, 2);
 
     free(ballast);
+    gossip->room.has_ballast_fit = error >= 0;
     return error;
 }
 
@@ -255,7 +258,7 @@ int room_probe(struct gossip *gossip)
     if (gossip->options.store_max == 0 && room->is_full && !is_freed)
         return GOSSIP_ERR_FULL;
     /* If the last ballast did fit and the events did not, it was too small. */
-    return save_ballast(gossip, (size_t)SMALL_BATCH_BYTES << least(room->vain_tries, 5));
+    return save_ballast(gossip, (size_t)SMALL_BATCH_BYTES << least(1 + room->vain_ballasts, 5));
 }
 
 static bool is_at_limit(const struct gossip *gossip)

@@ -43,6 +43,9 @@ struct room {
     uint64_t tried_ms;
     uint64_t tried_left; /* How much store_max left free then. */
 
+    bool has_ballast_fit;   /* The present try began because a ballast did fit. */
+    uint64_t vain_ballasts; /* How many of the vain tries began so. */
+
     bool is_near;
     bool is_full;     /* No publication but a delete has room. */
     uint64_t full_ms; /* When is_full became true. */

@@ -147,6 +147,34 @@ LASTING(full_disk, fill_disk(story, ""))
 LASTING(full_disk_below_the_limit, fill_disk(story, "store-max = 64MiB\n"))
 LASTING(full_disk_of_a_node_that_prunes, fill_disk(story, "keep = 10\n"))
 
+static uint64_t count_writes(struct world *world)
+{
+    struct virtual_disk_stats stats;
+
+    virtual_disk_stats(world_disk(world, SHOP), &stats);
+    return stats.operations[VIRTUAL_WRITE];
+}
+
+/* Blind tries must not enlarge the ballast with which the shop looks for room. */
+static void fill_disk_for_hours(struct story *story)
+{
+    struct world *world = begin(story, 2, "store-max = 64MiB\n", "");
+    uint64_t writes;
+
+    load(world, 40);
+    story_meet(world);
+    world_fill_disk(world, SHOP, 0);
+    load(world, 100);
+    world_run(world, MINUTES(90));
+    writes = count_writes(world);
+    world_run(world, MINUTES(15));
+    assert_true(reports(world, SHOP, "read-only: "));
+    assert_in_range(count_writes(world) - writes, 0, 200);
+    end_with_room(story);
+}
+
+LASTING(ballast_does_not_wear_the_disk, fill_disk_for_hours(story))
+
 static void fill_limit(struct story *story)
 {
     struct world *world = begin(story, 2, "store-max = 4MiB\n", "");
@@ -327,6 +355,7 @@ int main(void)
         STORY_TEST(full_disk),
         STORY_TEST(full_disk_below_the_limit),
         STORY_TEST(full_disk_of_a_node_that_prunes),
+        STORY_TEST(ballast_does_not_wear_the_disk),
         STORY_TEST(values_above_the_limit),
         STORY_TEST(floor_goes_on_after_outages),
         STORY_TEST(floor_of_two_givers_goes_on_after_outages),
