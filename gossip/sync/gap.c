@@ -54,6 +54,7 @@ struct gap {
     uint64_t end_ms;    /* When its last page must be here. */
     uint64_t limit_ms;  /* The time that this attempt was given. */
     uint64_t turn_ms;   /* Until then we wait for a silent giver, although another one answers. */
+    uint64_t chunk_ms;  /* When the last part of a page arrived. */
     bool has_timed_out; /* Some attempt has. */
     uint64_t values;    /* How many have arrived in this attempt. */
     uint64_t bytes;     /* The same for the bytes of pages. */
@@ -558,8 +559,14 @@ static void note_chunk(const struct gossip_node *node, struct gap *gap, size_t s
 {
     gap->bytes += size;
     gap->turn_ms = node->now_ms + node_periods(node, OUTAGE_PERIODS);
+    gap->chunk_ms = node->now_ms;
+}
+
+/* When the time is over, the only giver may go on as long as it makes progress. */
+static void extend_time(const struct gossip_node *node, struct gap *gap)
+{
     if (gap->screen == SCREEN_PASSED && lacks_pruned_event(node) && !has_other_giver(node, gap))
-        gap->end_ms = most(gap->end_ms, node->now_ms + TAKE_MS);
+        gap->end_ms = most(gap->end_ms, gap->chunk_ms + TAKE_MS);
 }
 
 /* Keeps the pages through an outage, until end_ms at most. Taking a floor holds pruning back, and
@@ -615,6 +622,8 @@ int gap_time(struct gossip_node *node)
         wait_for_giver(node, gap);
     if (error >= 0)
         error = fetch_time(node, &gap->fetch);
+    if (gap->fetch.state == FETCH_ASKING && gap->end_ms <= node->now_ms)
+        extend_time(node, gap);
     if (gap->fetch.state == FETCH_ASKING && gap->end_ms <= node->now_ms) {
         struct holdings *holdings = &node->peers.items[gap->fetch.peer]->holdings;
 
