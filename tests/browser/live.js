@@ -71,9 +71,7 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
   await page.mouse.down();
   await page.mouse.up();
   await shows(page, '#chosen', '0 before it, 3 after it');
-  // A warning that appears above the diagram moves the event away from the pointer.
-  for (let tries = 0; tries < 200 && !await page.locator('.tip', {hasText: 'before cleo:1'}).isVisible(); tries++)
-    await pointAt(page, 'cleo:1');
+  await pointAt(page, 'cleo:1');
   await shows(page, '.tip', 'ada:1 before cleo:1');
   command('publish', 'ada', 'pay');
   await shows(page, '#members tr:first-child', /^cleounheard2/);
