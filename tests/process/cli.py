@@ -50,7 +50,6 @@ class CommandTest(CommandFixture):
             (["--dir", "x", "clock"], "verbs come first"),
             (["help", "fly"], 'no verb "fly"'),
             (["\x1b[2J"], 'no verb "\\x1b[2J"'),
-           
             (["clock", "--dir", ""], "empty"),
             (["clock", "--dir"], "--dir needs a value"),
             (["clock", "--fly", *where], "--fly"),

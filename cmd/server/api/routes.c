@@ -263,7 +263,7 @@ const struct route routes[] = {
                          FLAG("all", "keep none"),
                          TIMEOUT("how long to wait while it is held back (2000)")),
      .answer = "{pruned:integer,bytes:integer,kept:integer,why:string,waits_for:[Holder],"
-               "floor:Floor}",
+               "floor:Floor,used_before?:integer,used?:integer}",
      .handle = api_handle_prune},
     {ROUTE("POST", "/v1/stop", "stop", "Ends the node."),
      .answer = "{stopping:boolean}", .handle = api_handle_stop},
