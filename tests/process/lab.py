@@ -111,9 +111,13 @@ class LabTest(unittest.TestCase):
                     self.lab("run", name, "--seed", seed)
 
     def test_scenarios(self):
-        """Each of the twenty-eight is named by a script that there is, or the page names its test."""
+        """For each of the twenty-eight, the page names a script or a test that exists."""
         part = self.read(EXAMPLES, "../../docs/reference/lab.md").split("\n## Scenarios\n")[1]
-        texts = [self.read(EXAMPLES, name + ".lab") for name in self.names()]
+        texts = []
+        scripts = set(self.names())
+        for number, cell in re.findall(r"(?m)^\| (S\d+) \| `(.+)` \|$", part):
+            self.assertLessEqual(set(cell.split("`, `")), scripts, number)
+            texts.append(number)
         for number, path in re.findall(r"\b(S\d+)\b[^.;]*`(tests/[^`]+)`", part):
             self.assertTrue(os.path.exists(os.path.join(EXAMPLES, "../..", path)), path)
             texts.append(number)
