@@ -19,7 +19,8 @@ scripts = {
   'pages_sessions': {'file': 'pages.py', 'args': [gossip_command, pages, 'Sessions'], 'alone': true,
     'quick': true},
   'prerequisites': {'args': [], 'suites': ['structure']},
-  'two_machines': {'args': [gossip_command, tree / 'README.md'], 'quick': true},
+  'two_machines': {'args': [gossip_command, tree / 'README.md', tree / 'docs/tutorials/cluster.md'],
+    'quick': true},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},
 }
 
