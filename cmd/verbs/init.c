@@ -32,9 +32,11 @@ static bool check_name(struct command_line *line, const char *name)
 /* A new user may lack the folders above the default directory. A failure shows at the next step. */
 static void make_parents(const struct command_line *line)
 {
+    const char *usual = default_directory();
     char path[PATH_MAX];
 
-    if (!line->has_default_directory)
+    /* Messages advise `init --dir` with this path, so it counts even if it is named. */
+    if (!usual || strcmp(line->directory, usual) != 0)
         return;
     for (const char *at = line->directory; (at = strchr(at + 1, '/')) != NULL;) {
         snprintf(path, sizeof(path), "%.*s", (int)(at - line->directory), line->directory);

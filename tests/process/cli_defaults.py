@@ -27,6 +27,11 @@ class DefaultsTest(CommandFixture):
         self.assertRegex(self.call("node", "--check").out.decode(),
                          r"share/gossip +# default\n(.*\n)*listen = :7001 +# default")
 
+    def test_the_advice_to_a_new_user_works(self):
+        advice = self.call("node").err.split("`")[1]
+        self.check(self.call(*advice.split()[1:]), OK)
+        self.check(self.call("clock"), OK, out=b"{}\n")
+
     def test_no_guess(self):
         self.check(self.call("init"), OK)
         self.check(self.call("clock", GOSSIP_DIR=""), USAGE, err="empty")
