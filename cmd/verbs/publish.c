@@ -75,7 +75,8 @@ static const struct command_option publish_options[] = {
     {.name = "once",
      OPTION_TEXT(struct publishing, once),
      .value = "KEY",
-     .text = "write the event only if none has this KEY yet, and print its name: so you can repeat "
+     .text = "write the event only if none of this node has this KEY yet, and print its name: so "
+             "you can repeat "
              "the call"},
     {.name = "lines",
      OPTION_FLAG(struct publishing, lines),

@@ -210,7 +210,7 @@ static const struct command_option delete_options[] = {
     {.name = "all",
      OPTION_FLAG(struct writing, is_all),
      .since = 3,
-     .text = "the same for all keys"},
+     .text = "the same for all keys; needs --dir or GOSSIP_DIR"},
     {.name = "check",
      OPTION_FLAG(struct writing, only_checks),
      .since = 5,
