@@ -17,7 +17,7 @@ enum { ROOM_FLOOR_FALLS = 5 };
 struct room {
     bool is_held;      /* The store holds back a reserve. */
     bool is_exhausted; /* The last save did not fit even into the reserve. */
-    bool is_urgent;    /* The batch removes a member, so it may use the reserve. */
+    bool is_urgent;    /* The batch removes or admits a member, so it may use the reserve. */
     bool is_due;       /* room_work() has something to look at. */
     bool is_shrinking;
     bool is_forcing;   /* The node is pruning right now to stay within store_max. */
@@ -122,7 +122,7 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
 int room_has_export(struct gossip *gossip);
 
 /* Whether a floor may be taken without the export before it. That is so if the disk was jammed
- * lately, and retention keeps events only by number or size. */
+ * lately, the store has no limit, and retention keeps events only by number or size. */
 bool room_may_skip_export(const struct gossip *gossip);
 
 /* Does a slice of work, right after a batch. DAMAGED, IO, NOMEM. */

@@ -1,76 +1,85 @@
 #include "gossip/members/taken_back.h"
 
-#include <string.h>
-
+#include "gossip/base/least.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/kept.h"
 
 /* A cut is handled in one step, which must stay short. So we read at most this many of the newest
- * events. */
-enum { READ_MAX = 4096 };
+ * events, and name no more. */
+enum { NAMED_MAX = 4096 };
 
-struct telling {
-    struct gossip_node *node;
-    uint32_t author;
-    uint64_t told;
-    uint64_t untold;
-};
-
-static int tell(struct telling *telling, uint64_t seq, const struct frame *frame)
+static int tell(struct gossip_node *node, struct gossip_dot dot, const char *key)
 {
-    struct gossip_notice notice = {.kind = GOSSIP_NOTICE_TAKEN_BACK, .dot = {telling->author, seq}};
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct gossip_notice notice = {.kind = GOSSIP_NOTICE_TAKEN_BACK, .dot = dot};
 
-    if (!frame_copy_key(frame, key))
-        return GOSSIP_OK;
-    if (telling->told++ < READ_MAX)
-        return batch_notice_text(&telling->node->batch, &notice, key);
-    telling->untold++;
-    return GOSSIP_OK;
+    return batch_notice_text(&node->batch, &notice, key);
+}
+
+static int tell_count(struct gossip_node *node, const struct author *author, uint64_t count)
+{
+    struct gossip_dot cut = {author->stored.number, author->stored.cut};
+
+    return count == 0 ? GOSSIP_OK
+                      : node_notice(node, GOSSIP_NOTICE_TAKEN_BACK, NO_PEER, cut, count);
 }
 
 static int tell_stored(void *context, const struct gossip_record *record)
 {
+    const struct gossip_event_record *event = &record->as.event;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct frame frame;
 
-    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
+    if (!frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
-    return tell(context, record->as.event.seq, &frame);
+    if (!frame_copy_key(&frame, key))
+        return GOSSIP_OK;
+    return tell(context, (struct gossip_dot){event->author, event->seq}, key);
 }
 
-static int tell_kept(struct telling *telling, const struct author *author, uint64_t counted)
+int taken_back_tell(struct gossip_node *node, struct author *author, uint64_t counted)
 {
-    struct kept_event kept = {0};
-    int result = GOSSIP_OK;
-
-    while (result >= 0 && (result = kept_next(kept_of(telling->node), NULL, &kept)) > 0) {
-        if (place_key(&kept.place)[0] != '\0' && kept.excerpt.seq >= author->stored.cut &&
-            kept.excerpt.seq <= counted &&
-            memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
-            result = tell(telling, kept.excerpt.seq, &kept.excerpt.frame);
-    }
-    kept_event_clear(&kept);
-    return result;
-}
-
-int taken_back_tell(struct gossip_node *node, const struct author *author, uint64_t counted)
-{
-    struct telling telling = {.node = node, .author = author->stored.number};
-    uint64_t cut = author->stored.cut;
-    uint64_t first = cut > author->stored.floor ? cut : author->stored.floor + 1;
+    uint64_t first = most(author->stored.cut, author->stored.floor + 1);
+    uint64_t unread = counted >= first + NAMED_MAX ? counted + 1 - NAMED_MAX - first : 0;
+    size_t notices = node->batch.notice_count;
     int error;
 
-    if (counted < cut || !node_keeps_events(node))
+    if (counted < author->stored.cut || !node_keeps_events(node))
         return GOSSIP_OK;
-    if (counted >= first + READ_MAX) {
-        telling.untold = counted + 1 - READ_MAX - first;
-        first += telling.untold;
+    error = events_read(&node->contexts, author->stored.number, first + unread, counted,
+                        tell_stored, node);
+    if (author->stored.cut <= author->stored.floor && author->unnamed.last == 0) {
+        author->unnamed = (struct unnamed){counted, node->batch.notice_count - notices};
+        node->has_unnamed = true;
     }
-    error = events_read(&node->contexts, telling.author, first, counted, tell_stored, &telling);
-    if (error >= 0 && cut <= author->stored.floor)
-        error = tell_kept(&telling, author, counted);
-    if (error < 0 || telling.untold == 0)
-        return error;
-    return node_notice(node, GOSSIP_NOTICE_TAKEN_BACK, NO_PEER,
-                       (struct gossip_dot){telling.author, cut}, telling.untold);
+    return error < 0 ? error : tell_count(node, author, unread);
+}
+
+static int tell_kept(void *context, const struct place *place)
+{
+    struct gossip_node *node = context;
+    struct author *author = authors_get(&node->authors, place_author(place));
+    uint64_t seq = place_seq(place);
+
+    if (author == NULL || seq > author->unnamed.last || !author_is_contested(author, seq) ||
+        place_key(place)[0] == '\0')
+        return GOSSIP_OK;
+    if (author->unnamed.found++ >= NAMED_MAX)
+        return GOSSIP_OK;
+    return tell(node, (struct gossip_dot){author->stored.number, seq}, place_key(place));
+}
+
+int taken_back_finish(struct gossip_node *node)
+{
+    int error;
+
+    if (!node->has_unnamed)
+        return GOSSIP_OK;
+    node->has_unnamed = false;
+    error = kept_visit_places(kept_of(node), tell_kept, node);
+    for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
+        if (error >= 0 && author->unnamed.found > NAMED_MAX)
+            error = tell_count(node, author, author->unnamed.found - NAMED_MAX);
+        author->unnamed = (struct unnamed){0};
+    }
+    return error;
 }

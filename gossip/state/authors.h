@@ -107,6 +107,11 @@ struct author {
     struct author *next_cut;
     struct signed_record *proof; /* Proof of the fork that made the cut; else NULL. */
     struct copied copied;
+    /* If this batch has cut the author below its floor, taken_back.c has yet to name its values. */
+    struct unnamed {
+        uint64_t last;  /* The last event that counted before; 0: there was no such cut. */
+        uint64_t found; /* The puts and deletes that were found so far. */
+    } unnamed;
     /* cut_link is set. It stands for event cut, which is not stored here, and proves the event
      * before it. */
     bool has_cut_link;

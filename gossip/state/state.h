@@ -251,6 +251,7 @@ struct gossip_node {
     struct records records;
     struct revocations revocations;
     struct own_standing standing;
+    bool has_unnamed; /* This batch has a cut below the floor: taken_back.c. */
     bool has_left;
     struct budgets budgets;
     struct peers peers;

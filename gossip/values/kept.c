@@ -131,6 +131,35 @@ int kept_next_place(struct kept kept, struct place *place)
     return next_place(kept, NULL, place);
 }
 
+struct visitor {
+    kept_place_visit *visit;
+    void *context;
+};
+
+static int visit_first_chunk(void *context, const struct gossip_entry *entry)
+{
+    const struct visitor *visitor = context;
+    struct place place;
+    int found = take_place(&place, entry);
+
+    if (found < 0)
+        return found;
+    return entry->key[entry->key_size - 1] == 0 ? visitor->visit(visitor->context, &place) : 0;
+}
+
+int kept_visit_places(struct kept kept, kept_place_visit *visit, void *context)
+{
+    struct place place = {0};
+    int result = GOSSIP_OK;
+
+    if ((kept.side & SIDE_PATCHED) == 0)
+        return kept.table->ops->scan(kept.table, SPACE_KEPT + kept.side, place.bytes, 0,
+                                     visit_first_chunk, &(struct visitor){visit, context});
+    while (result >= 0 && (result = kept_next_place(kept, &place)) > 0)
+        result = visit(context, &place);
+    return result;
+}
+
 int kept_has(struct kept kept, const struct place *place)
 {
     struct place next;

@@ -50,6 +50,11 @@ void kept_event_clear(struct kept_event *event);
 /* Moves place to the next one that is kept. Returns 1, or 0 at the end. */
 int kept_next_place(struct kept kept, struct place *place);
 
+/* Shows all places in order, much faster than kept_next_place() does. visit returns 0 or an error,
+ * and must not use the store. */
+typedef int kept_place_visit(void *context, const struct place *place);
+int kept_visit_places(struct kept kept, kept_place_visit *visit, void *context);
+
 /* Whether an event is kept at this place: 1 or 0. */
 int kept_has(struct kept kept, const struct place *place);
 

@@ -153,6 +153,7 @@ FIELD_OWNERS = {
     "members/renewals": ["keyring.cluster", "keyring.missed_generation"],
     "members/revocations": ["revocations", "holdings.records", "holdings.revocations"],
     "members/standing": ["own_standing", "peers.out_count"],
+    "members/taken_back": ["gossip_node.has_unnamed"],
     "publish/branch_fetch": ["branch_fetch", "reissue.fetches", "reissue.fetch_count", "reissue.fetching",
                              "reissue.seeks", "reissue.seek_ms"],
     "publish/epoch": ["gossip_node.self", "amnesia.is_yielding", "since_start.was_set_back",
