@@ -10,12 +10,16 @@ int import_commit(struct gossip *gossip)
 {
     struct gossip_store *store = gossip->options.store;
     struct gossip_effects effects;
+    bool is_told = gossip->node->step.is_taken; /* No step has come since the last commit. */
     int error = gossip_node_take(gossip->node, &effects);
 
     if (error >= 0 && effects.record_count > 0)
         error = store->ops->save(store, effects.records, effects.record_count);
     if (error >= 0)
         gossip->saved = gossip->node->stats;
+    /* The import's result counts what it has added. Only notices can name what it takes back. */
+    if (error >= 0 && !is_told)
+        notices_push_taken_back(gossip, &effects);
     if (error >= 0 && effects.record_count > 0)
         error = service_complete_index(gossip);
     if (error < 0)

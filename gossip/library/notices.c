@@ -74,6 +74,29 @@ void notices_push_all(struct gossip *gossip, const struct gossip_effects *effect
         push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, NULL);
 }
 
+void notices_push_taken_back(struct gossip *gossip, const struct gossip_effects *effects)
+{
+    struct gossip_notice rest = {.kind = GOSSIP_NOTICE_TAKEN_BACK};
+
+    for (size_t i = 0; i < effects->notice_count; i++) {
+        const struct gossip_notice *notice = &effects->notices[i];
+
+        if (notice->kind != GOSSIP_NOTICE_TAKEN_BACK)
+            continue;
+        rest.dot = notice->dot;
+        if (notice->number > 0)
+            rest.number += notice->number;
+        else if (gossip->notices.text_count >= TEXT_NOTICES_MAX / 2)
+            rest.number++;
+        else
+            notice_push_text(gossip, notice, effects->texts[i]);
+    }
+    if (rest.number > 0)
+        notice_push(gossip, &rest);
+    if (rest.dot.seq > 0)
+        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, NULL);
+}
+
 int notices_copy_from_now(struct gossip *gossip)
 {
     const struct notices *notices = &gossip->notices;

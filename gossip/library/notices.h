@@ -29,6 +29,10 @@ void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
 void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text);
 void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects);
 
+/* For an import: pushes only what cuts have taken back. Nobody pops notices meanwhile, so the keys
+ * get half of the queue, and the rest is counted. That leaves room for the notices of a floor. */
+void notices_push_taken_back(struct gossip *gossip, const struct gossip_effects *effects);
+
 /* Like gossip_notice_pop() and gossip_notice_text(). */
 int notices_pop(struct notices *notices, struct gossip_notice *ret_notice);
 const char *notices_text(const struct notices *notices);

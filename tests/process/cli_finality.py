@@ -8,6 +8,7 @@ import glob
 import json
 import os
 import pty
+import re
 import subprocess
 import sys
 import unittest
@@ -99,6 +100,29 @@ class FinalityTest(RetentionFixture):
         b = self.up("b", join=a)
         self.assertIn("dot=c:2", b.wait_line("value=door"))
         self.assertIn("event=taken-back dot=c:3", b.wait_line("value=order"))
+
+    def test_import_names_what_an_eviction_takes_back(self):
+        self.lagging()
+        self.do("a", "evict", "c")
+        self.do("a", "export", self.path("archive"))
+        result = self.call("b", "import", self.path("archive"))
+        self.assertRegex(result.err, "(?s)takes back a write of door.*takes back a write of order")
+
+    def test_import_counts_the_writes_that_it_cannot_name(self):
+        a, b = self.pair()
+        for name in "cde":
+            self.up(name, join=a)
+            with open(self.path("rows.csv"), "w", encoding="ascii") as rows:
+                rows.writelines(f"{name}{number},v\n" for number in range(3000))
+            self.do(name, "load", "--no-header", self.path("rows.csv"))
+            self.follow("b", name)
+        b.end()
+        for name in "cde":
+            self.do("a", "evict", "--after", "none", name)
+        self.do("a", "export", self.path("archive"))
+        said = self.call("b", "import", self.path("archive")).err
+        counted = sum(map(int, re.findall(r"takes back (\d+) more", said)))
+        self.assertEqual((said.count("takes back a write"), counted), (4096, 9000 - 4096))
 
     def test_evicted_is_told_after_renewals(self):
         """Also if a key that it does not know has signed its eviction."""
