@@ -9,6 +9,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain.h"
+#include "cmd/args/defaults.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
@@ -53,7 +54,7 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
 
     if (text)
         return command_line_read_key(line, "--cluster", text, ret_cluster) ? EXIT_OK : line->code;
-    if (!line->directory) {
+    if (!line->directory && (!default_directory() || access(default_directory(), F_OK) != 0)) {
         command_line_refuse(line, "check needs the cluster's public key: give it with --cluster "
                                   "KEY, or name a node of the cluster with --dir D");
         return line->code;

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import unittest
 
-from fixture import GOSSIP, OK, USAGE, CommandFixture, gossip
+from fixture import DAMAGED, GOSSIP, OK, USAGE, CommandFixture, gossip
 
 
 class DefaultsTest(CommandFixture):
@@ -31,6 +31,11 @@ class DefaultsTest(CommandFixture):
         advice = self.call("node").err.split("`")[1]
         self.check(self.call(*advice.split()[1:]), OK)
         self.check(self.call("clock"), OK, out=b"{}\n")
+
+    def test_a_proof_is_checked_against_the_cluster_of_the_user(self):
+        self.check(self.call("proof", "check", os.devnull), USAGE, err="--cluster KEY")
+        self.check(self.call("init"), OK)
+        self.check(self.call("proof", "check", os.devnull), DAMAGED, err="is no proof")
 
     def test_no_guess(self):
         self.check(self.call("init"), OK)
