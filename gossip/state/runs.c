@@ -219,19 +219,41 @@ static struct share *share_of(struct share shares[SHARES], uint32_t source)
     return &shares[place];
 }
 
-/* While there is too much, drops the oldest run of the peer that holds the most, but never kept. */
+/* The unfinished run of which most has come; NULL if there is none. */
+static const struct run *find_leading(const struct runs *runs)
+{
+    const struct run *leading = NULL;
+    size_t most = 0;
+
+    for (const struct run *run = runs->first; run != NULL; run = run->next) {
+        size_t arrived = 0;
+
+        for (size_t i = 0; i < run->piece_count; i++)
+            arrived += run->pieces[i].end - run->pieces[i].start;
+        if (arrived > most && arrived < run->size) {
+            most = arrived;
+            leading = run;
+        }
+    }
+    return leading;
+}
+
+/* While there is too much, drops the oldest run of the peer that holds the most, but never kept.
+ * The bytes of the leading run do not count against its peer. Otherwise, if many peers send large
+ * runs at once, each would be dropped when it gets ahead, and none would ever become whole. */
 static size_t runs_trim(struct runs *runs, const struct run *kept)
 {
     size_t dropped = 0;
 
     while (runs->count > GOSSIP_RUNS_HELD || runs->bytes > GOSSIP_RUNS_BYTES) {
+        bool by_count = runs->count > GOSSIP_RUNS_HELD;
+        const struct run *leading = by_count ? NULL : find_leading(runs);
         struct run *oldest = NULL;
         struct share shares[SHARES] = {0};
         size_t most = 0;
 
         for (const struct run *run = runs->first; run != NULL; run = run->next)
-            share_of(shares, run->source)->held +=
-                runs->count > GOSSIP_RUNS_HELD ? 1 : run_bytes(run);
+            share_of(shares, run->source)->held += by_count || run == leading ? 1 : run_bytes(run);
         for (struct run *run = runs->first; run != NULL; run = run->next) {
             size_t held;
 

@@ -46,6 +46,9 @@ enum {
     /* After so many pulls in a row that brought nothing, each waits twice as long as the last. */
     FAILS_FREE = 3,
     FAILS_MAX = FAILS_FREE + 8,
+    /* So many peers are asked at once for an unknown author. Their longest runs fit into
+     * GOSSIP_RUNS_BYTES together. */
+    ASKED_MAX = 3,
 };
 
 /* A window has come whole, so the next one may be larger. It does not grow past the size at which
@@ -185,6 +188,23 @@ static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
            lacks_gap(node, peer) == GOSSIP_GAP_FORKED && !MUSEUM(ASK_AGAIN);
 }
 
+/* An author is unknown until its first run is whole, so it cannot note which peer was asked. That
+ * run may have a megabyte, which must not come from all peers at once. */
+static bool is_asked_enough(const struct gossip_node *node, const uint8_t *author)
+{
+    unsigned asked = 0;
+
+    for (size_t i = 0; i < node->peers.count && asked < ASKED_MAX; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (!peer->pull.open || peer->failed || peer->pull.promise_ms == UINT64_MAX)
+            continue;
+        for (size_t j = 0; j < peer->pull.want_count; j++)
+            asked += memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0;
+    }
+    return asked >= ASKED_MAX;
+}
+
 int pull_begin(struct gossip_node *node, uint32_t number, const struct need *needs, size_t count,
                const uint8_t *records, size_t record_count)
 {
@@ -242,6 +262,8 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
                 asked->asked_peer = number;
                 asked->asked_until = promise_end(node, peer);
             }
+        } else if (is_asked_enough(node, needs[i].author)) {
+            peer->passed_over = true;
         } else {
             plan_author(node, number, &needs[i], &plan);
         }

@@ -377,6 +377,38 @@ static void records_among_many(struct story *story)
     story_end(story);
 }
 
+/* The first run of an author has a megabyte, and a new node could fetch it from many peers. All
+ * those copies would not fit into its memory. */
+static void large_runs_from_many_peers(struct story *story)
+{
+    enum { NODES = 16, EVENTS = 24 };
+    static const uint8_t payload[48000];
+    static const struct {
+        struct virtual_link link;
+        unsigned seconds;
+        unsigned copies;
+    } cases[] = {
+        {{.latency_ms = 10, .jitter_ms = 20}, 5, 5},
+        /* Each peer takes so long that the node loses patience, and asks more of them. */
+        {{.latency_ms = 10, .bandwidth = 10000}, 300, 30},
+        {{.latency_ms = 20, .jitter_ms = 300, .loss_ppm = 100000}, 60, 15},
+    };
+    struct world *world = begin(story, NODES, MESH, (struct world_options){0});
+    size_t chosen = story->seed % 3;
+
+    world_run(world, MINUTES(1));
+    for (unsigned i = 0; i < EVENTS; i++)
+        assert_true(world_publish(world, 0, payload, sizeof(payload)));
+    world_run(world, MINUTES(1));
+    virtual_network_set_default(world_network(world), &cases[chosen].link);
+    assert_int_equal(world_add(world), NODES);
+    world_run(world, SECONDS(cases[chosen].seconds));
+    assert_int_equal(story_stats(world, NODES).delivered, EVENTS);
+    assert_in_range(story_stats(world, NODES).bytes_received, 1,
+                    sizeof(payload) * EVENTS * cases[chosen].copies);
+    story_end(story);
+}
+
 static void assert_members_soon(struct world *world, size_t count)
 {
     world_run(world, 250);
@@ -559,6 +591,7 @@ WITH_SEEDS(word_of_an_unaware_node, 8)
 WITH_SEEDS(quick_after_a_cut, 20)
 WITH_SEEDS(cut_is_told_among_former_members, 1)
 WITH_SEEDS(leaf_is_known_among_former_members, 2)
+WITH_SEEDS(large_runs_from_many_peers, 3)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
 AT_SIZES(quiet_in_layouts, 64)
@@ -580,6 +613,7 @@ int main(int count, char **arguments)
         STORY_TEST(quick_after_a_cut),
         STORY_TEST(cut_is_told_among_former_members),
         STORY_TEST(leaf_is_known_among_former_members),
+        STORY_TEST(large_runs_from_many_peers),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
         STORY_TEST(quiet_in_layouts),
