@@ -276,10 +276,8 @@ static void tell_of_losses(struct gossip *gossip)
 
         if (notice.kind == GOSSIP_NOTICE_EXPORTED)
             complain("import: the floor prunes events here, so they are saved in %s", text);
-        else if (notice.kind == GOSSIP_NOTICE_VALUE_DROPPED && *text)
-            complain("import: the floor drops the value of %s", text);
         else if (notice.kind == GOSSIP_NOTICE_VALUE_DROPPED)
-            complain("import: the floor drops %" PRIu64 " more values", notice.number);
+            complain("import: the floor drops the value of %s", text);
         else if (notice.kind == GOSSIP_NOTICE_TAKEN_BACK && *text)
             complain("import: a cut takes back a write of %s", text);
         else if (notice.kind == GOSSIP_NOTICE_TAKEN_BACK)

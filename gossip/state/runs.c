@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A run without a new part for so long no longer leads. */
+enum { STALLED_MS = 10000 };
+
 static size_t run_bytes(const struct run *run)
 {
     return sizeof(*run) + run->capacity + run->piece_capacity * sizeof(*run->pieces);
@@ -219,28 +222,43 @@ static struct share *share_of(struct share shares[SHARES], uint32_t source)
     return &shares[place];
 }
 
-/* The unfinished run of which most has come; NULL if there is none. */
+static size_t count_arrived(const struct run *run)
+{
+    size_t arrived = 0;
+
+    for (size_t i = 0; i < run->piece_count; i++)
+        arrived += run->pieces[i].end - run->pieces[i].start;
+    return arrived;
+}
+
+/* Of one author, the earlier run is needed first. Otherwise the one of which more has come leads.
+ */
+static bool is_ahead(const struct run *run, const struct run *other)
+{
+    if (run->first != other->first && memcmp(run->author, other->author, GOSSIP_ID_SIZE) == 0)
+        return run->first < other->first;
+    return count_arrived(run) > count_arrived(other);
+}
+
+/* If many peers send large runs at once, the peer that gets ahead holds the most. If it always lost
+ * its run, none would ever become whole. This finds the unfinished run to spare, or NULL. A single
+ * peer needs no such help, because it sends no more than fits. */
 static const struct run *find_leading(const struct runs *runs)
 {
     const struct run *leading = NULL;
-    size_t most = 0;
+    bool has_rivals = false;
 
     for (const struct run *run = runs->first; run != NULL; run = run->next) {
-        size_t arrived = 0;
-
-        for (size_t i = 0; i < run->piece_count; i++)
-            arrived += run->pieces[i].end - run->pieces[i].start;
-        if (arrived > most && arrived < run->size) {
-            most = arrived;
+        has_rivals = has_rivals || run->source != runs->first->source;
+        if (!run_is_whole(run) && run->touched_ms + STALLED_MS > runs->first->touched_ms &&
+            (leading == NULL || is_ahead(run, leading)))
             leading = run;
-        }
     }
-    return leading;
+    return has_rivals ? leading : NULL;
 }
 
-/* While there is too much, drops the oldest run of the peer that holds the most, but never kept.
- * The bytes of the leading run do not count against its peer. Otherwise, if many peers send large
- * runs at once, each would be dropped when it gets ahead, and none would ever become whole. */
+/* While there is too much, drops the oldest run of the peer that holds the most, but never kept or
+ * the leading run. */
 static size_t runs_trim(struct runs *runs, const struct run *kept)
 {
     size_t dropped = 0;
@@ -257,7 +275,7 @@ static size_t runs_trim(struct runs *runs, const struct run *kept)
         for (struct run *run = runs->first; run != NULL; run = run->next) {
             size_t held;
 
-            if (run == kept)
+            if (run == kept || run == leading)
                 continue;
             if (oldest != NULL && run->source == oldest->source) {
                 oldest = run;
@@ -270,7 +288,7 @@ static size_t runs_trim(struct runs *runs, const struct run *kept)
             }
         }
         if (oldest == NULL)
-            break; /* Only kept is left. One run alone is always within the limits. */
+            break; /* Only those are left. Two runs are always within the limits. */
         runs_remove(runs, oldest);
         dropped++;
     }

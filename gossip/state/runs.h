@@ -58,8 +58,8 @@ enum runs_outcome {
 };
 
 /* Takes in a part that the peer source has sent. *ret_run is the run that the part belongs to. If
- * too much is held, the peer that holds the most loses its oldest runs; *ret_dropped counts
- * them. */
+ * too much is held, the peer that holds the most loses its oldest runs; *ret_dropped counts them.
+ * Among the large runs of several peers, one is spared, so that it can become whole. */
 enum runs_outcome runs_take(struct runs *runs, const struct wire_run_part *part, uint32_t source,
                             uint64_t now_ms, struct run **ret_run, size_t *ret_dropped);
 

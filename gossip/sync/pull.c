@@ -1,6 +1,7 @@
 /*
- * Pulls: a node asks one peer at a time for exactly the events that are missing. A window is what
- * one answer holds. It grows while windows arrive whole, and halves when one does not.
+ * Pulls: a node asks one peer at a time for exactly the events that are missing, and a few peers if
+ * it does not know their author yet. A window is what one answer holds. It grows while windows
+ * arrive whole, and halves when one does not.
  */
 #include "gossip/sync/pull.h"
 
@@ -46,8 +47,7 @@ enum {
     /* After so many pulls in a row that brought nothing, each waits twice as long as the last. */
     FAILS_FREE = 3,
     FAILS_MAX = FAILS_FREE + 8,
-    /* So many peers are asked at once for an unknown author. Their longest runs fit into
-     * GOSSIP_RUNS_BYTES together. */
+    /* We ask no further peer for an unknown author while so many keep their promise to send it. */
     ASKED_MAX = 3,
 };
 
@@ -188,8 +188,8 @@ static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
            lacks_gap(node, peer) == GOSSIP_GAP_FORKED && !MUSEUM(ASK_AGAIN);
 }
 
-/* An author is unknown until its first run is whole, so it cannot note which peer was asked. That
- * run may have a megabyte, which must not come from all peers at once. */
+/* An author is unknown until its first run is whole, so it has no asked_peer yet. That run may have
+ * megabytes, which must not come from all peers at once. */
 static bool is_asked_enough(const struct gossip_node *node, const uint8_t *author)
 {
     unsigned asked = 0;

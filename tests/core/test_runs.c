@@ -437,6 +437,38 @@ static void test_bytes_are_bounded(void **state)
     runs_clear(&runs);
 }
 
+/* Gives a run of a megabyte all its bytes but the last ones. Returns how many runs that drops. */
+static size_t take_most(struct runs *runs, uint32_t source, uint64_t first, uint32_t missing,
+                        uint64_t now_ms)
+{
+    static uint8_t stream[GOSSIP_SEAL_BYTES];
+    struct wire_run_part part =
+        part_of(0, first, GOSSIP_SEAL_BYTES, 0, stream, GOSSIP_SEAL_BYTES - missing);
+    struct run *run;
+    size_t dropped;
+
+    assert_int_equal(runs_take(runs, &part, source, now_ms, &run, &dropped), RUNS_NEW);
+    return dropped;
+}
+
+/* Peer 1 holds the most, and its oldest run is the one that is needed first. Peer 0 got further
+ * with that run, but has stopped. */
+static void test_the_leading_run_is_spared(void **state)
+{
+    struct runs runs = {0};
+    size_t dropped = 0;
+
+    (void)state;
+    take_most(&runs, 0, 1, 1, 0);
+    take_most(&runs, 1, 1, 100, 30000);
+    for (uint64_t i = 1; i < 12; i++)
+        dropped += take_most(&runs, 1, 1 + 64 * i, 10, 30000);
+    assert_true(dropped > 0);
+    check_bounds(&runs);
+    assert_int_equal(runs_at(&runs, runs.first->author, 1, 1)->first, 1);
+    runs_clear(&runs);
+}
+
 /* The longest run alone fits, in parts smaller than any honest peer sends, every second one first.
  */
 static void test_the_longest_run(void **state)
@@ -540,6 +572,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_as_a_map_of_bytes),
         cmocka_unit_test(test_bytes_are_bounded),
+        cmocka_unit_test(test_the_leading_run_is_spared),
         cmocka_unit_test(test_the_longest_run),
         cmocka_unit_test(test_who_gives_way),
         cmocka_unit_test(test_crumbs),
