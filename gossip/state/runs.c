@@ -3,8 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A run without a new part for so long no longer leads. */
-enum { STALLED_MS = 10000 };
+/* A run without a new part for so long no longer leads. That is longer than a pull waits between
+ * two requests for a lost part. */
+enum { STALLED_MS = 20000 };
 
 static size_t run_bytes(const struct run *run)
 {
@@ -231,28 +232,39 @@ static size_t count_arrived(const struct run *run)
     return arrived;
 }
 
-/* Of one author, the earlier run is needed first. Otherwise the one of which more has come leads.
- */
-static bool is_ahead(const struct run *run, const struct run *other)
+static bool is_growing(const struct runs *runs, const struct run *run)
 {
-    if (run->first != other->first && memcmp(run->author, other->author, GOSSIP_ID_SIZE) == 0)
-        return run->first < other->first;
-    return count_arrived(run) > count_arrived(other);
+    return !run_is_whole(run) && run->touched_ms + STALLED_MS > runs->first->touched_ms;
+}
+
+/* Whether a run that lies wholly before this one in its author's log is still on its way. */
+static bool waits_for_earlier(const struct runs *runs, const struct run *run)
+{
+    for (const struct run *other = runs->first; other != NULL; other = other->next) {
+        if (other->last < run->first && memcmp(other->author, run->author, GOSSIP_ID_SIZE) == 0 &&
+            is_growing(runs, other))
+            return true;
+    }
+    return false;
 }
 
 /* If many peers send large runs at once, the peer that gets ahead holds the most. If it always lost
- * its run, none would ever become whole. This finds the unfinished run to spare, or NULL. A single
- * peer needs no such help, because it sends no more than fits. */
+ * its run, none would ever become whole. So we spare the furthest of the runs that are needed next.
+ * Returns NULL if there is none, or if only one peer sends. */
 static const struct run *find_leading(const struct runs *runs)
 {
     const struct run *leading = NULL;
     bool has_rivals = false;
+    size_t most = 0;
 
     for (const struct run *run = runs->first; run != NULL; run = run->next) {
+        size_t arrived = count_arrived(run);
+
         has_rivals = has_rivals || run->source != runs->first->source;
-        if (!run_is_whole(run) && run->touched_ms + STALLED_MS > runs->first->touched_ms &&
-            (leading == NULL || is_ahead(run, leading)))
+        if (arrived > most && is_growing(runs, run) && !waits_for_earlier(runs, run)) {
+            most = arrived;
             leading = run;
+        }
     }
     return has_rivals ? leading : NULL;
 }
@@ -261,11 +273,11 @@ static const struct run *find_leading(const struct runs *runs)
  * the leading run. */
 static size_t runs_trim(struct runs *runs, const struct run *kept)
 {
+    const struct run *leading = runs->bytes > GOSSIP_RUNS_BYTES ? find_leading(runs) : NULL;
     size_t dropped = 0;
 
     while (runs->count > GOSSIP_RUNS_HELD || runs->bytes > GOSSIP_RUNS_BYTES) {
         bool by_count = runs->count > GOSSIP_RUNS_HELD;
-        const struct run *leading = by_count ? NULL : find_leading(runs);
         struct run *oldest = NULL;
         struct share shares[SHARES] = {0};
         size_t most = 0;

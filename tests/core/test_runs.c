@@ -438,12 +438,12 @@ static void test_bytes_are_bounded(void **state)
 }
 
 /* Gives a run of a megabyte all its bytes but the last ones. Returns how many runs that drops. */
-static size_t take_most(struct runs *runs, uint32_t source, uint64_t first, uint32_t missing,
-                        uint64_t now_ms)
+static size_t take_most(struct runs *runs, uint32_t source, size_t author, uint64_t first,
+                        uint32_t missing, uint64_t now_ms)
 {
     static uint8_t stream[GOSSIP_SEAL_BYTES];
     struct wire_run_part part =
-        part_of(0, first, GOSSIP_SEAL_BYTES, 0, stream, GOSSIP_SEAL_BYTES - missing);
+        part_of(author, first, GOSSIP_SEAL_BYTES, 0, stream, GOSSIP_SEAL_BYTES - missing);
     struct run *run;
     size_t dropped;
 
@@ -459,14 +459,36 @@ static void test_the_leading_run_is_spared(void **state)
     size_t dropped = 0;
 
     (void)state;
-    take_most(&runs, 0, 1, 1, 0);
-    take_most(&runs, 1, 1, 100, 30000);
+    take_most(&runs, 0, 0, 1, 1, 0);
+    take_most(&runs, 1, 0, 1, 100, 30000);
     for (uint64_t i = 1; i < 12; i++)
-        dropped += take_most(&runs, 1, 1 + 64 * i, 10, 30000);
+        dropped += take_most(&runs, 1, 0, 1 + 64 * i, 10, 30000);
     assert_true(dropped > 0);
     check_bounds(&runs);
     assert_int_equal(runs_at(&runs, runs.first->author, 1, 1)->first, 1);
     runs_clear(&runs);
+}
+
+/* Of the runs that can be used next, that of author 1 is furthest. It stays although later runs of
+ * author 0 are further still, and also while it waits as long as a repair can. */
+static void test_the_lead_among_authors(void **state)
+{
+    (void)state;
+    for (uint64_t pause_ms = 0; pause_ms <= 16000; pause_ms += 16000) {
+        struct runs runs = {0};
+        const struct run *spared;
+        size_t dropped = 0;
+
+        take_most(&runs, 0, 0, 1, 1000, 0);
+        take_most(&runs, 1, 1, 1, 100, 0);
+        for (uint64_t i = 1; i < 12; i++)
+            dropped += take_most(&runs, 1, 0, 1 + 64 * i, 10, pause_ms);
+        assert_true(dropped > 0);
+        check_bounds(&runs);
+        spared = runs_at(&runs, ids[1], 1, 1);
+        assert_true(spared != NULL && spared->first == 1);
+        runs_clear(&runs);
+    }
 }
 
 /* The longest run alone fits, in parts smaller than any honest peer sends, every second one first.
@@ -573,6 +595,7 @@ int main(void)
         cmocka_unit_test(test_as_a_map_of_bytes),
         cmocka_unit_test(test_bytes_are_bounded),
         cmocka_unit_test(test_the_leading_run_is_spared),
+        cmocka_unit_test(test_the_lead_among_authors),
         cmocka_unit_test(test_the_longest_run),
         cmocka_unit_test(test_who_gives_way),
         cmocka_unit_test(test_crumbs),
