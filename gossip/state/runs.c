@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A run without a new part for so long no longer leads. That is longer than a pull waits between
- * two requests for a lost part. */
+/* If a run gets no new part for this time, we no longer spare it. The time must be longer than
+ * REPAIR_MAX_MS in pull.c, because a run may wait so long for a lost part. */
 enum { STALLED_MS = 20000 };
 
 static size_t run_bytes(const struct run *run)
