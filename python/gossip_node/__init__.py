@@ -18,7 +18,7 @@ from ._errors import (Away, Busy, Child, Cloned, Closed, Conflict, Damaged, Erro
 from ._options import Options
 from ._plain import Node, Steps, View, connect
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 __all__ = [
     "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "Version", "View", "connect",
     "Away", "Busy", "Child", "Cloned", "Closed", "Conflict", "Damaged", "Error", "Evicted", "Exists", "Foreign",
