@@ -30,6 +30,13 @@ class VerdictTest(labs.LabTest):
         self.assert_writes("sim")
         self.assert_restarts("sim")
 
+    def test_run_ends_in_the_middle_of_work(self):
+        """Nodes still send while they close."""
+        for before in "", "persistence off\n", "at 9s kill n1\n", "at 9s pause n2\n", "at 9s partition n3 | *\n":
+            for last in "load 1000/s for 100ms", 'every 1ms for 50ms put * "k" "\\#"', "publish * 20 of 20KiB":
+                with self.subTest(before=before, last=last):
+                    self.play(f"nodes 5\n{before}at 10s {last}\n")
+
     def test_operations(self):
         self.assert_operations("sim")
 

@@ -232,10 +232,12 @@ void world_destroy(struct world *world)
 {
     if (world == NULL)
         return;
+    /* A node that ends may still send, and the checker then looks at all other nodes. */
+    for (unsigned i = 0; i < world->count; i++)
+        world_end_process(&world->nodes[i]);
     for (unsigned i = 0; i < world->count; i++) {
         struct world_node *node = &world->nodes[i];
 
-        world_end_process(node);
         if (node->store != NULL)
             node->store->ops->close(node->store);
         world_destroy_disk(node);
