@@ -317,7 +317,7 @@ int gossip_server_ask(struct gossip_server *server, const char *request, bool as
     }
     server_leave(before);
     free(text);
-    if (result >= 0)
+    if (result >= 0 && ret_answer)
         *ret_answer = server->answer.body.size > 0 ? server->answer.body.data : "";
     return result;
 }

@@ -460,12 +460,15 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
                                struct gossip_archive *ret_archive,
                                struct gossip_archive_floor *ret_floor)
 {
+    struct gossip_archive unwanted;
     struct checking *checking;
     struct archive_block block;
     int result;
 
-    if (ret_floor->size < ARCHIVE_FLOOR_LEAST)
+    if (ret_floor != NULL && ret_floor->size < ARCHIVE_FLOOR_LEAST)
         return GOSSIP_ERR_INVALID;
+    if (ret_archive == NULL)
+        ret_archive = &unwanted;
     checking = calloc(1, sizeof(*checking));
     if (checking == NULL)
         return GOSSIP_ERR_NOMEM;

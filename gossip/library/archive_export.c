@@ -510,7 +510,9 @@ int gossip_export_next(struct gossip_export *archive, const uint8_t **ret_bytes,
         archive->failed = result;
         return result;
     }
-    *ret_bytes = archive->writer.bytes;
-    *ret_size = archive->writer.size;
+    if (ret_bytes != NULL)
+        *ret_bytes = archive->writer.bytes;
+    if (ret_size != NULL)
+        *ret_size = archive->writer.size;
     return 1;
 }

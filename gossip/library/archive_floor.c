@@ -5,7 +5,8 @@
 
 void archive_floor_show(struct gossip_archive_floor floor, struct gossip_archive_floor *ret_floor)
 {
-    options_write(ret_floor, &floor, sizeof(floor));
+    if (ret_floor != NULL)
+        options_write(ret_floor, &floor, sizeof(floor));
 }
 
 static int read_author(struct floor_import *import, const struct archive_block *block)

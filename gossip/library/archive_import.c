@@ -92,7 +92,8 @@ static int import_blocks(struct floor_import *floor, struct gossip_imported *ret
         return result;
     imported.events = gossip->node->delivery - before;
     imported.waiting += gossip->node->held.count;
-    *ret_imported = imported;
+    if (ret_imported != NULL)
+        *ret_imported = imported;
     return GOSSIP_OK;
 }
 
@@ -101,12 +102,15 @@ int gossip_import_floor(struct gossip *gossip, gossip_archive_read *read, void *
                         struct gossip_imported *ret_imported,
                         struct gossip_archive_floor *ret_floor)
 {
+    struct gossip_archive unwanted;
     struct archive_reader reader;
     struct floor_import floor = {.gossip = gossip, .reader = &reader, .may_drop = may_drop};
     int result = gossip->read_only ? GOSSIP_ERR_FULL : check_readable(gossip);
 
-    if (ret_floor->size < ARCHIVE_FLOOR_LEAST)
+    if (ret_floor != NULL && ret_floor->size < ARCHIVE_FLOOR_LEAST)
         return GOSSIP_ERR_INVALID;
+    if (ret_archive == NULL)
+        ret_archive = &unwanted;
     if (result < 0)
         return result;
     result = archive_open(&reader, gossip->options.crypto, read, context, ret_archive);

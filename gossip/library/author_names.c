@@ -106,6 +106,7 @@ int gossip_author_find(void *context, const char *name, size_t size, uint32_t *r
     }
     if (fit > 1)
         return GOSSIP_ERR_INVALID;
-    *ret_author = found;
+    if (ret_author != NULL)
+        *ret_author = found;
     return GOSSIP_OK;
 }

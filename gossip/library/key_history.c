@@ -161,7 +161,8 @@ int gossip_history_next(struct gossip_history *history, struct gossip_value *ret
                         bool *ret_is_present)
 {
     struct gossip_value value = {.size = sizeof(value), .key = history->key};
-    int found = ret_value->size < offsetof(struct gossip_value, ttl_ms)
+    bool is_present = false;
+    int found = ret_value != NULL && ret_value->size < offsetof(struct gossip_value, ttl_ms)
                     ? GOSSIP_ERR_INVALID
                     : check_readable(history->gossip);
 
@@ -169,17 +170,18 @@ int gossip_history_next(struct gossip_history *history, struct gossip_value *ret
         found = show_next(history, &value);
     if (found <= 0)
         return found;
-    value.size = ret_value->size;
     value.index = history->shown++;
     value.count = 0;
-    *ret_is_present = false;
     for (size_t i = 0; i < history->present.count; i++) {
         const struct keyed_event *event = &history->present.events[i];
 
         value.count += !event->is_delete;
         if (event->dot.author == value.dot.author && event->dot.seq == value.dot.seq)
-            *ret_is_present = true;
+            is_present = true;
     }
-    options_write(ret_value, &value, sizeof(value));
+    if (ret_is_present != NULL)
+        *ret_is_present = is_present;
+    if (ret_value != NULL)
+        options_write(ret_value, &value, sizeof(value));
     return 1;
 }

@@ -142,7 +142,9 @@ const char *notices_text(const struct notices *notices)
 
 int gossip_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
 {
-    return notices_pop(&gossip->notices, ret_notice);
+    struct gossip_notice unwanted;
+
+    return notices_pop(&gossip->notices, ret_notice != NULL ? ret_notice : &unwanted);
 }
 
 const char *gossip_notice_text(const struct gossip *gossip)

@@ -192,7 +192,8 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
         memcpy(publication->payload + given->data_size, given->once, given->once_size);
     publication->result.ticket = ++gossip->ticket;
     append(gossip, publication);
-    *ret_ticket = publication->result.ticket;
+    if (ret_ticket != NULL)
+        *ret_ticket = publication->result.ticket;
     return GOSSIP_OK;
 }
 
@@ -362,7 +363,8 @@ int publication_pop_result(struct gossip *gossip, enum asker asker,
 
     if (first == NULL)
         return 0;
-    *ret_result = first->result;
+    if (ret_result != NULL)
+        *ret_result = first->result;
     results->first = first->next;
     if (results->first == NULL)
         results->last = NULL;

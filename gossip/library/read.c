@@ -91,7 +91,8 @@ int event_show(struct gossip *gossip, const struct event_copy *copy, struct goss
         event.data = NULL;
         event.size = 0;
     }
-    *ret_event = event;
+    if (ret_event != NULL)
+        *ret_event = event;
     return GOSSIP_OK;
 }
 
@@ -176,7 +177,8 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
             if (error < 0)
                 return error; /* The next call shows it. */
             pass(gossip, &event);
-            *ret_event = event;
+            if (ret_event != NULL)
+                *ret_event = event;
             return 1;
         }
         pass(gossip, &event);
@@ -451,7 +453,8 @@ int gossip_proof_check(const uint8_t cluster[GOSSIP_KEY_SIZE], const uint8_t *by
     author_id(crypto, proof.key, proof.epoch, shown.author);
     shown.seq = proof.seq;
     proof_hashes(crypto, cluster, &proof, shown.hashes[0], shown.hashes[1]);
-    *ret_proof = shown;
+    if (ret_proof != NULL)
+        *ret_proof = shown;
     return GOSSIP_OK;
 }
 

@@ -449,7 +449,8 @@ int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_ev
             continue;
         reader_identify(reader);
         reader->shown = event.delivery;
-        *ret_event = event;
+        if (ret_event != NULL)
+            *ret_event = event;
         break;
     }
     return found;

@@ -804,7 +804,7 @@ static int recover(struct gossip *gossip, gossip_salvage_source *source, void *c
         error = keep_numbers(recovery, source, context);
     if (error >= 0)
         error = mark(recovery);
-    if (error >= 0)
+    if (error >= 0 && ret_recovered != NULL)
         *ret_recovered =
             (struct gossip_recovered){.found = recovery->found,
                                       .events = gossip->node->delivery - recovery->before,
@@ -848,6 +848,7 @@ int gossip_recover(struct gossip *gossip, gossip_salvage_source *source, void *c
         return GOSSIP_ERR_PRUNED;
     recovered.found += floor.kept + floor.lost;
     recovered.events += floor.kept;
-    *ret_recovered = recovered;
+    if (ret_recovered != NULL)
+        *ret_recovered = recovered;
     return GOSSIP_OK;
 }

@@ -159,7 +159,8 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
                  struct gossip_pruned *ret_pruned)
 {
-    struct gossip_pruned pruned = {.size = ret_pruned->size, .kept = GOSSIP_KEPT_FOR_NOW};
+    struct gossip_pruned pruned = {.size = ret_pruned != NULL ? ret_pruned->size : sizeof(pruned),
+                                   .kept = GOSSIP_KEPT_FOR_NOW};
     struct gossip_node *node = gossip->node;
     struct gossip_retention retention;
     int error = node_keeps_events(node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
@@ -187,7 +188,7 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         error = prune(gossip, &retention, &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)
         service_survive(gossip, error);
-    if (error >= 0)
+    if (error >= 0 && ret_pruned != NULL)
         options_write(ret_pruned, &pruned, sizeof(pruned));
     return error;
 }

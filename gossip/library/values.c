@@ -286,7 +286,7 @@ static bool is_overtaken(struct gossip_values *values)
 static int show(struct gossip_values *values, const struct keyed_event *event,
                 struct gossip_value *ret_value)
 {
-    struct gossip_value value = {.size = ret_value->size,
+    struct gossip_value value = {.size = sizeof(value),
                                  .key = values->key,
                                  .dot = event->dot,
                                  .hlc = event->hlc,
@@ -300,7 +300,8 @@ static int show(struct gossip_values *values, const struct keyed_event *event,
     value.time_ms = frame_time_ms(&frame);
     value.ttl_ms = frame_ttl_ms(&frame);
     payload_find(&frame, &value.data, &value.data_size);
-    options_write(ret_value, &value, sizeof(value));
+    if (ret_value != NULL)
+        options_write(ret_value, &value, sizeof(value));
     values->next++;
     values->shown++;
     return 1;
@@ -308,7 +309,8 @@ static int show(struct gossip_values *values, const struct keyed_event *event,
 
 int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_value)
 {
-    int found = ret_value->size < VALUE_LEAST ? GOSSIP_ERR_INVALID : check_readable(values->gossip);
+    int found = ret_value != NULL && ret_value->size < VALUE_LEAST ? GOSSIP_ERR_INVALID
+                                                                   : check_readable(values->gossip);
 
     if (found < 0)
         return found;

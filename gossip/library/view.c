@@ -373,7 +373,8 @@ static int step(struct gossip_view *view, struct gossip_change *change)
 
 int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
 {
-    struct gossip_change change = {.size = ret_change->size, .kind = GOSSIP_CHANGE_BUSY};
+    struct gossip_change change = {.size = ret_change != NULL ? ret_change->size : sizeof(change),
+                                   .kind = GOSSIP_CHANGE_BUSY};
     int result = change.size < CHANGE_LEAST ? GOSSIP_ERR_INVALID : GO_ON;
 
     for (unsigned i = 0; result == GO_ON && i < LOOK_AT_ONCE; i++) {
@@ -389,7 +390,8 @@ int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
     hold_pruning(view);
     if (result <= 0)
         return result == GOSSIP_ERR_INDEXING ? 0 : result;
-    options_write(ret_change, &change, sizeof(change));
+    if (ret_change != NULL)
+        options_write(ret_change, &change, sizeof(change));
     return 1;
 }
 

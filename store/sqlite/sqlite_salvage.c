@@ -498,7 +498,7 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
             file->pMethods->xWrite(file, start.bytes, START_SIZE, 0);
     }
     sqlite3_close(db);
-    if (error >= 0)
+    if (error >= 0 && ret_salvaged != NULL)
         *ret_salvaged = salvage.told;
     return error;
 }

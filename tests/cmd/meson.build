@@ -27,6 +27,7 @@ programs = {
   'loopback': {},
   'messages': {'joined': 'command'},
   'names': {'joined': 'command'},
+  'null_outputs': {'with': gossip_server_public},
   'server_invitations': {'wrap': ['gossip_system_time'], 'suites': ['processes']},
   'server_options': {'wrap': ['gossip_system_time'], 'suites': ['processes']},
   'server_sockets': {'wrap': ['gossip_system_time'], 'suites': ['processes']},

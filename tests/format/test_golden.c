@@ -550,6 +550,7 @@ static void test_proofs(void **state)
         assert_true(proof_read(crypto, record, size, &found));
         check(vectors, joined(name, "record_id"), found.id, sizeof(found.id));
         assert_true(proof_verify(crypto, cluster.key, &found, &cut));
+        assert_int_equal(gossip_proof_check(cluster.key, record, size, NULL), GOSSIP_OK);
         assert_true(cut == vectors_number(vectors, joined(name, "cut")));
     }
     for (size_t i = 0; i < 2; i++) {
