@@ -465,12 +465,21 @@ static int take_events(struct world_node *node)
     return found;
 }
 
+static void trace_notice(struct trace *trace, const struct gossip_notice *notice)
+{
+    trace_number(trace, notice->kind);
+    trace_bytes(trace, notice->name, strlen(notice->name));
+    trace_number(trace, notice->dot.seq);
+    trace_number(trace, notice->number);
+}
+
 static void take_notices(struct world_node *node)
 {
     struct notices *notices = node->has_program ? node->gossip->logged : &node->gossip->notices;
     struct gossip_notice notice;
 
     while (notices_pop(notices, &notice) == 1) {
+        trace_notice(&node->world->trace, &notice);
         if (world_checker_of(node) != NULL)
             checker_notice(node->world->checker, node->number, &notice);
         if (notice.kind == GOSSIP_NOTICE_EXPIRED && node->server != NULL)
@@ -499,6 +508,17 @@ static void trace_verdicts(struct world_node *node)
         verdicts = verdicts << 1 | presence_is_pending(peer);
     }
     trace_number(&node->world->trace, verdicts);
+}
+
+/* What the library has told the core about its disk. */
+static void trace_space(struct trace *trace, const struct space *space)
+{
+    const bool flags[] = {space->is_read_only, space->has_reserve, space->is_at_limit,
+                          space->lacks_floor,  space->is_jammed,   space->is_waiting};
+
+    trace_bytes(trace, flags, sizeof(flags));
+    trace_number(trace, space->batch_bytes);
+    trace_number(trace, space->floor_ms);
 }
 
 static void count_verdicts(struct world_node *node)
@@ -616,6 +636,7 @@ static void run_node(struct world_node *node)
         world->stats.steps++;
         node->steps++;
         trace_verdicts(node);
+        trace_space(&world->trace, &node->gossip->node->space);
         count_verdicts(node);
         check_spin(node);
         check_budget(world);

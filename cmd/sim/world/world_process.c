@@ -192,6 +192,7 @@ void world_set_deadline(struct world_node *node)
     uint64_t deadline =
         timeout < 0 ? UINT64_MAX : node->world->now_ms + world_time_of(node, (uint64_t)timeout);
 
+    trace_number(&node->world->trace, (uint64_t)timeout);
     if (node->has_program && deadline > node->turn_ms)
         deadline = node->turn_ms > node->world->now_ms ? node->turn_ms : node->world->now_ms;
     if (deadline < node->busy_until_ms)
