@@ -25,7 +25,7 @@ enum {
 
 #define NEXT "run the experiment again"
 
-struct reader {
+struct folder_reader {
     struct picture *picture;
     struct spans spans;
     struct sightings sightings;
@@ -41,9 +41,9 @@ struct reader {
 };
 
 /* Reads one line. On false, reader->problem says what is wrong. */
-typedef bool line_reader(struct reader *reader, json_t *line);
+typedef bool line_reader(struct folder_reader *reader, json_t *line);
 
-static bool refuse(struct reader *reader, const char *key)
+static bool refuse(struct folder_reader *reader, const char *key)
 {
     snprintf(reader->problem, sizeof(reader->problem), "\"%s\" is missing or not valid", key);
     return false;
@@ -82,26 +82,26 @@ static bool is_count(const json_t *value)
            json_integer_value(value) < NUMBER_MAX;
 }
 
-static bool read_count(struct reader *reader, const json_t *line, const char *key,
+static bool read_count(struct folder_reader *reader, const json_t *line, const char *key,
                        uint64_t *ret_count)
 {
     *ret_count = (uint64_t)json_integer_value(json_object_get(line, key));
     return is_count(json_object_get(line, key)) || refuse(reader, key);
 }
 
-static uint32_t find_node(const struct reader *reader, const json_t *name)
+static uint32_t find_node(const struct folder_reader *reader, const json_t *name)
 {
     return look_up(reader->nodes, json_string_value(name));
 }
 
-static bool read_node(struct reader *reader, const json_t *line, uint32_t *ret_node)
+static bool read_node(struct folder_reader *reader, const json_t *line, uint32_t *ret_node)
 {
     *ret_node = find_node(reader, json_object_get(line, "node"));
     return *ret_node != PICTURE_NONE || refuse(reader, "node");
 }
 
 /* The author "n1" or "n1'2", which is added if it is new. PICTURE_NONE: there is no such node. */
-static uint32_t find_author(struct reader *reader, const char *name)
+static uint32_t find_author(struct folder_reader *reader, const char *name)
 {
     const json_t *node = json_object_getn(reader->nodes, name, strcspn(name, "'"));
 
@@ -111,7 +111,7 @@ static uint32_t find_author(struct reader *reader, const char *name)
     return look_up(reader->authors, name);
 }
 
-static bool read_clock(struct reader *reader, json_t *line, struct counts *clock)
+static bool read_clock(struct folder_reader *reader, json_t *line, struct counts *clock)
 {
     json_t *entries = json_object_get(line, "clock");
 
@@ -132,7 +132,8 @@ static bool decode_hex(const char *hex, uint8_t *ret_bytes, size_t size)
 
 /* ---- Events. ---- */
 
-static bool read_payload(struct reader *reader, const json_t *line, struct picture_event *event)
+static bool read_payload(struct folder_reader *reader, const json_t *line,
+                         struct picture_event *event)
 {
     const json_t *data = json_object_get(line, "data");
     const char *hex = text_of(line, "data_hex");
@@ -147,7 +148,7 @@ static bool read_payload(struct reader *reader, const json_t *line, struct pictu
     return event->data || json_is_null(data) || refuse(reader, "data");
 }
 
-static bool read_content(struct reader *reader, json_t *line, struct picture_event *event)
+static bool read_content(struct folder_reader *reader, json_t *line, struct picture_event *event)
 {
     const char *hash = text_of(line, "hash");
     const char *key = text_of(line, "key");
@@ -163,7 +164,7 @@ static bool read_content(struct reader *reader, json_t *line, struct picture_eve
 }
 
 /* PICTURE_NONE if dot is not the name of an event. */
-static uint32_t add_event(struct reader *reader, const char *dot)
+static uint32_t add_event(struct folder_reader *reader, const char *dot)
 {
     const char *colon = dot ? strrchr(dot, ':') : NULL;
     uint32_t author;
@@ -184,7 +185,7 @@ static uint32_t add_event(struct reader *reader, const char *dot)
 }
 
 /* Old results name a delivery only by its dot. After a fork we take the newest such event. */
-static uint32_t find_event(struct reader *reader, const json_t *line, bool is_own)
+static uint32_t find_event(struct folder_reader *reader, const json_t *line, bool is_own)
 {
     const char *key = text_of(line, reader->has_nodes ? "hash" : "event");
     uint32_t number = look_up(reader->events, key);
@@ -197,7 +198,7 @@ static uint32_t find_event(struct reader *reader, const json_t *line, bool is_ow
     return number;
 }
 
-static bool read_delivery(struct reader *reader, json_t *line)
+static bool read_delivery(struct folder_reader *reader, json_t *line)
 {
     struct picture_delivery delivery = {.time_ms = reader->spans.now_ms,
                                         .from = find_node(reader, json_object_get(line, "from")),
@@ -226,7 +227,8 @@ static bool read_delivery(struct reader *reader, json_t *line)
 
 /* ---- What was done. ---- */
 
-static void add_fault(struct reader *reader, const json_t *line, const char *what, const char *text)
+static void add_fault(struct folder_reader *reader, const json_t *line, const char *what,
+                      const char *text)
 {
     picture_add_fault(
         reader->picture,
@@ -238,7 +240,7 @@ static void add_fault(struct reader *reader, const json_t *line, const char *wha
         text);
 }
 
-static bool add_mark(struct reader *reader, json_t *line, enum picture_mark_kind kind,
+static bool add_mark(struct folder_reader *reader, json_t *line, enum picture_mark_kind kind,
                      const char *text)
 {
     struct picture_mark mark = {.kind = kind,
@@ -267,7 +269,7 @@ static const char *wording(const json_t *line)
     return text_of(line, "text") ? text_of(line, "text") : "?";
 }
 
-static bool read_statement(struct reader *reader, json_t *line)
+static bool read_statement(struct folder_reader *reader, json_t *line)
 {
     if (!reader->has_nodes) {
         old_statement_apply(&reader->spans, wording(line));
@@ -280,13 +282,13 @@ static bool read_statement(struct reader *reader, json_t *line)
     return add_mark(reader, line, PICTURE_STATEMENT, wording(line));
 }
 
-static bool read_notice(struct reader *reader, json_t *line)
+static bool read_notice(struct folder_reader *reader, json_t *line)
 {
     return add_mark(reader, line, json_object_get(line, "clock") ? PICTURE_FLOOR : PICTURE_NOTICE,
                     wording(line));
 }
 
-static bool read_silence(struct reader *reader, json_t *line)
+static bool read_silence(struct folder_reader *reader, json_t *line)
 {
     char text[96];
 
@@ -299,7 +301,7 @@ static bool read_silence(struct reader *reader, json_t *line)
 }
 
 /* No statement stands behind the start of a node that forgets its clock. */
-static bool read_restore(struct reader *reader, json_t *line)
+static bool read_restore(struct folder_reader *reader, json_t *line)
 {
     bool forgets = json_object_get(line, "clock") && !json_object_get(line, "line");
 
@@ -308,7 +310,7 @@ static bool read_restore(struct reader *reader, json_t *line)
                     forgets ? "forgot its clock" : "set back to its backup");
 }
 
-static bool read_end(struct reader *reader, json_t *line)
+static bool read_end(struct folder_reader *reader, json_t *line)
 {
     int code = (int)json_integer_value(json_object_get(line, "code"));
     uint32_t node;
@@ -329,7 +331,7 @@ static bool read_end(struct reader *reader, json_t *line)
     return !text_of(line, "text") || read_notice(reader, line);
 }
 
-static bool read_running(struct reader *reader, json_t *line)
+static bool read_running(struct folder_reader *reader, json_t *line)
 {
     uint32_t node;
 
@@ -342,7 +344,7 @@ static bool read_running(struct reader *reader, json_t *line)
     return true;
 }
 
-static bool read_sides(struct reader *reader, const json_t *lists)
+static bool read_sides(struct folder_reader *reader, const json_t *lists)
 {
     struct counts sides = {0};
     bool is_read = json_is_array(lists);
@@ -363,7 +365,7 @@ static bool read_sides(struct reader *reader, const json_t *lists)
     return is_read || refuse(reader, "sides");
 }
 
-static bool read_cuts(struct reader *reader, const json_t *pairs)
+static bool read_cuts(struct folder_reader *reader, const json_t *pairs)
 {
     size_t count = reader->picture->node_count;
     bool *is_cut = room_new(count * count + 1);
@@ -384,7 +386,7 @@ static bool read_cuts(struct reader *reader, const json_t *pairs)
     return is_read || refuse(reader, "cuts");
 }
 
-static bool read_network(struct reader *reader, json_t *line)
+static bool read_network(struct folder_reader *reader, json_t *line)
 {
     return read_sides(reader, json_object_get(line, "sides")) &&
            read_cuts(reader, json_object_get(line, "cuts"));
@@ -393,7 +395,7 @@ static bool read_network(struct reader *reader, json_t *line)
 /* ---- Lines. ---- */
 
 /* Skips kinds that a picture does not show, or that a later release has added. */
-static bool read_happening(struct reader *reader, json_t *line)
+static bool read_happening(struct folder_reader *reader, json_t *line)
 {
     static const struct {
         const char *what;
@@ -438,7 +440,7 @@ static bool read_happening(struct reader *reader, json_t *line)
     return text_of(line, "what") || refuse(reader, "what");
 }
 
-static bool add_node(struct reader *reader, const char *name)
+static bool add_node(struct folder_reader *reader, const char *name)
 {
     uint32_t node;
 
@@ -456,7 +458,7 @@ static bool add_node(struct reader *reader, const char *name)
 }
 
 /* The first line names all nodes. In old results they come up one by one. */
-static bool read_names(struct reader *reader, json_t *line)
+static bool read_names(struct folder_reader *reader, json_t *line)
 {
     const json_t *names = json_object_get(line, "nodes");
 
@@ -467,7 +469,7 @@ static bool read_names(struct reader *reader, json_t *line)
     return add_node(reader, text_of(line, "node"));
 }
 
-static bool read_sample(struct reader *reader, json_t *line)
+static bool read_sample(struct folder_reader *reader, json_t *line)
 {
     struct picture_traffic traffic;
 
@@ -481,7 +483,7 @@ static bool read_sample(struct reader *reader, json_t *line)
     return true;
 }
 
-static bool read_exchange(struct reader *reader, json_t *line)
+static bool read_exchange(struct folder_reader *reader, json_t *line)
 {
     struct picture *picture = reader->picture;
     struct picture_exchange exchange = {.peer = find_node(reader, json_object_get(line, "peer"))};
@@ -511,7 +513,8 @@ static bool read_exchange(struct reader *reader, json_t *line)
     return true;
 }
 
-static bool read_line(struct reader *reader, const char *text, size_t size, line_reader *read)
+static bool read_line(struct folder_reader *reader, const char *text, size_t size,
+                      line_reader *read)
 {
     size_t mark = strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
     json_t *line;
@@ -547,8 +550,8 @@ static bool has_file(const char *directory, const char *name)
     return is_there;
 }
 
-static enum exit_code read_lines(struct reader *reader, const char *directory, const char *name,
-                                 line_reader *read)
+static enum exit_code read_lines(struct folder_reader *reader, const char *directory,
+                                 const char *name, line_reader *read)
 {
     char *path = folder_path(directory, name);
     FILE *file = fopen(path, "re");
@@ -579,7 +582,7 @@ static enum exit_code read_lines(struct reader *reader, const char *directory, c
 static enum exit_code read_picture(const char *directory, double shown_count,
                                    struct picture *picture)
 {
-    struct reader *reader = room_new(sizeof(*reader));
+    struct folder_reader *reader = room_new(sizeof(*reader));
     enum exit_code code;
 
     reader->picture = reader->spans.picture = picture;

@@ -415,7 +415,7 @@ int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t 
     commit.marks.measured = commit.marks.passed;
     commit.marks.bytes = 0;
     commit.marks.skips++;
-    commit.marks.is_littered = 1;
+    commit.marks.has_leftovers = 1;
     error = batch_save(&commit.records, &record);
     if (error >= 0)
         error = floor_commit_prune(node, &commit);
@@ -432,35 +432,36 @@ int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t 
     return GOSSIP_OK;
 }
 
-struct litter {
+struct leftovers {
     struct gossip_dot last;
     size_t bytes;
 };
 
-static int note_litter(void *context, const struct gossip_record *record)
+static int note_leftovers(void *context, const struct gossip_record *record)
 {
-    struct litter *litter = context;
+    struct leftovers *leftovers = context;
 
-    litter->last.seq = record->as.event.seq;
-    litter->bytes += ROW_BYTES + record->as.event.body_size;
-    return litter->bytes >= SWEPT_BYTES;
+    leftovers->last.seq = record->as.event.seq;
+    leftovers->bytes += ROW_BYTES + record->as.event.body_size;
+    return leftovers->bytes >= SWEPT_BYTES;
 }
 
 /* Adds to the commit the removal of some pruned events that are still stored, beginning with the
  * author *number. Returns 1 if more are left. */
 static int sweep_events(struct gossip_node *node, struct floor_commit *commit, uint32_t *number)
 {
-    struct litter litter = {0};
+    struct leftovers leftovers = {0};
 
     for (; *number < node->authors.count; ++*number) {
         uint64_t last = author_last_gone(node->authors.items[*number]);
         int result;
 
-        litter.last = (struct gossip_dot){*number, 0};
+        leftovers.last = (struct gossip_dot){*number, 0};
         result = last == 0 ? 0
                            : node->options.store->ops->read(node->options.store, *number, 1, last,
-                                                            note_litter, &litter);
-        if (result >= 0 && litter.last.seq > 0 && floor_commit_remove(commit, litter.last) < 0)
+                                                            note_leftovers, &leftovers);
+        if (result >= 0 && leftovers.last.seq > 0 &&
+            floor_commit_remove(commit, leftovers.last) < 0)
             return GOSSIP_ERR_NOMEM;
         if (result != 0)
             return result;
@@ -488,7 +489,7 @@ int floor_sweep(struct gossip_node *node)
     if (result == 0)
         result = blobs_remove_all(spare.table, SPACE_LINKS + spare.side, SWEPT_ENTRIES,
                                   &commit.changes.table);
-    commit.marks.is_littered = result != 0;
+    commit.marks.has_leftovers = result != 0;
     if (result >= 0)
         result = floor_commit_prune(node, &commit);
     if (result >= 0)
@@ -497,9 +498,9 @@ int floor_sweep(struct gossip_node *node)
     return result;
 }
 
-uint64_t floor_skip_litter(const struct gossip_node *node, uint64_t after)
+uint64_t floor_skip_leftovers(const struct gossip_node *node, uint64_t after)
 {
-    if (!node->floor.marks.is_littered || after >= node->floor.marks.passed)
+    if (!node->floor.marks.has_leftovers || after >= node->floor.marks.passed)
         return after;
     /* Pruning passes the events behind a cut, and they stay readable. */
     for (const struct author *author = node->authors.cut; author != NULL;

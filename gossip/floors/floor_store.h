@@ -95,8 +95,8 @@ int floor_drop_branch(struct gossip_node *node, struct author *author, uint64_t 
 int floor_sweep(struct gossip_node *node);
 
 /* Returns a delivery number that the same events follow as follow after. It lies past the leftovers
- * of a leap, which events_follow() would read one by one. */
-uint64_t floor_skip_litter(const struct gossip_node *node, uint64_t after);
+ * of a compaction, which events_follow() would read one by one. */
+uint64_t floor_skip_leftovers(const struct gossip_node *node, uint64_t after);
 
 void floor_check(const struct gossip_node *node, const struct sample *sample);
 

@@ -1,8 +1,8 @@
 #include "gossip/floors/prune.h"
 
-#include "gossip/floors/leap.h"
+#include "gossip/floors/compaction.h"
 #include "gossip/floors/raise.h"
-#include "gossip/floors/spent.h"
+#include "gossip/floors/reclaimable.h"
 #include "gossip/history/coverage.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
@@ -16,7 +16,7 @@ enum {
     SLICE_EVENTS = 512,
     SLICE_BYTES = 262144,
     MEASURED_BYTES = 524288,
-    PLANNED_SLICES = 8, /* To plan a leap only reads, so one call looks at so many slices. */
+    PLANNED_SLICES = 8, /* To plan a compaction only reads, so one call looks at so many slices. */
 
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
     /* SQLite's layout: the size of a page, the room for rows in it, and the least part of an
@@ -357,7 +357,7 @@ static int is_spare(struct slice *slice, uint64_t delivery, const struct frame *
 }
 
 /* Returns 1 if cuts and members allow pruning this event; else 0. With is_spent, only events behind
- * a cut that nobody needs qualify (spent.h). Without it, only events that count. */
+ * a cut that nobody needs qualify (reclaimable.h). Without it, only events that count. */
 static int may_take(struct slice *slice, struct gossip_dot dot, bool is_spent)
 {
     const struct author *author = slice->node->authors.items[dot.author];
@@ -366,7 +366,7 @@ static int may_take(struct slice *slice, struct gossip_dot dot, bool is_spent)
     if (dot.seq > author->stored.have)
         return 0;
     if (is_spent || author_is_contested(author, dot.seq))
-        return is_spent && spent_may_pass(slice->node, author, dot.seq);
+        return is_spent && reclaimable_may_pass(slice->node, author, dot.seq);
     kept = ask_members(slice, dot);
     return kept < 0 ? kept : kept == GOSSIP_KEPT_NOTHING;
 }
@@ -499,95 +499,97 @@ static int may_go(struct slice *slice, const struct gossip_event_record *event, 
     return kept < 0 ? kept : kept == GOSSIP_KEPT_NOTHING;
 }
 
-static int plan_leap(struct slice *slice, struct leap *leap)
+static int plan_compaction(struct slice *slice, struct compaction *compaction)
 {
     int result = 1;
 
     for (unsigned i = 0; i < PLANNED_SLICES && result > 0; i++) {
-        result = read_events(slice, leap->last, SLICE_EVENTS);
+        result = read_events(slice, compaction->last, SLICE_EVENTS);
         if (result >= 0)
             result = slice->events.record_count > 0;
         for (size_t j = 0; j < slice->events.record_count && result > 0; j++) {
             const struct gossip_event_record *event = &slice->events.records[j].as.event;
             struct frame frame;
 
-            result = may_go(slice, event, leap->bytes, &frame);
+            result = may_go(slice, event, compaction->bytes, &frame);
             if (result > 0)
-                result = leap_add(slice->node, event, &frame, room_of(event));
+                result = compaction_add(slice->node, event, &frame, room_of(event));
         }
     }
-    return result == 0 && !leap_close(leap, raise_values_max(&slice->raise)) ? GOSSIP_ERR_NOT_FOUND
-                                                                             : result;
+    return result == 0 && !compaction_close(compaction, raise_values_max(&slice->raise))
+               ? GOSSIP_ERR_NOT_FOUND
+               : result;
 }
 
-/* Readers, members or the rules may have changed since the leap was planned, so we ask again. */
-static int land_leap(struct slice *slice, const struct leap *leap)
+/* Readers, members or the rules may have changed since the compaction was planned, so we ask again.
+ */
+static int finish_compaction(struct slice *slice, const struct compaction *compaction)
 {
     const struct gossip_event_record *last;
     struct gossip_node *node = slice->node;
     struct frame frame;
-    int result = read_events(slice, leap->last - 1, 1);
+    int result = read_events(slice, compaction->last - 1, 1);
 
     if (result < 0 || slice->events.record_count == 0)
         return result < 0 ? result : GOSSIP_ERR_DAMAGED;
     last = &slice->events.records[0].as.event;
-    result = may_go(slice, last, leap->bytes - room_of(last), &frame);
-    for (size_t i = 0; i < leap->target.count && result > 0; i++) {
-        struct gossip_dot dot = {leap->target.authors[i], leap->target.counters[i]};
+    result = may_go(slice, last, compaction->bytes - room_of(last), &frame);
+    for (size_t i = 0; i < compaction->target.count && result > 0; i++) {
+        struct gossip_dot dot = {compaction->target.authors[i], compaction->target.counters[i]};
 
         if (dot.seq > node->authors.items[dot.author]->stored.floor)
             result = may_take(slice, dot, false);
     }
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_NOT_FOUND;
-    result = leap_land(node, has_overtaken(node));
+    result = compaction_finish(node, has_overtaken(node));
     if (result < 0)
         return result;
-    slice->pruned->events = leap->events;
-    slice->pruned->bytes = leap->bytes;
-    leap_end(node);
+    slice->pruned->events = compaction->events;
+    slice->pruned->bytes = compaction->bytes;
+    compaction_end(node);
     return GOSSIP_OK;
 }
 
-static int step_leap(struct slice *slice, struct leap *leap)
+static int step_compaction(struct slice *slice, struct compaction *compaction)
 {
     size_t values_max = raise_values_max(&slice->raise);
     int error;
 
-    if (leap->stage == LEAP_PLANNING)
-        return plan_leap(slice, leap);
-    if (leap->stage == LEAP_READY)
-        return land_leap(slice, leap);
+    if (compaction->stage == COMPACTION_PLANNING)
+        return plan_compaction(slice, compaction);
+    if (compaction->stage == COMPACTION_READY)
+        return finish_compaction(slice, compaction);
     error = key_index_prepare(slice->node);
     if (error < 0)
         return error;
-    if (leap->stage == LEAP_COPYING)
-        return leap_copy(slice->node, values_max);
-    error = read_events(slice, leap->gathered, SLICE_EVENTS);
-    return error < 0 ? error : leap_gather(slice->node, &slice->events, values_max);
+    if (compaction->stage == COMPACTION_COPYING)
+        return compaction_copy(slice->node, values_max);
+    error = read_events(slice, compaction->gathered, SLICE_EVENTS);
+    return error < 0 ? error : compaction_gather(slice->node, &slice->events, values_max);
 }
 
-/* If a leap lacks room, a seal or the index, ordinary slices do its work and report what hinders
- * them. */
-static int run_leap(struct slice *slice)
+/* If a compaction lacks room, a seal or the index, ordinary slices do its work and report what
+ * hinders them. */
+static int run_compaction(struct slice *slice)
 {
-    int error = step_leap(slice, slice->node->floor.leap);
+    int error = step_compaction(slice, slice->node->floor.compaction);
 
     if (error < 0)
-        leap_end(slice->node);
+        compaction_end(slice->node);
     return error >= 0 || error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_FULL ||
                    error == GOSSIP_ERR_INDEXING
                ? GOSSIP_KEPT_FOR_NOW
                : error;
 }
 
-/* Whether so many events are left that a leap over them could pay. */
-static bool may_leap(const struct slice *slice)
+/* Whether so many events are left that a compaction over them could pay. */
+static bool may_compact(const struct slice *slice)
 {
     const struct floor *floor = &slice->node->floor;
 
-    return slice->flags == PRUNE_LEAPING && slice->node->keys != NULL && floor->exists &&
-           !floor->marks.is_littered && floor->marks.passed >= floor->leap_from &&
+    return slice->flags == PRUNE_COMPACTING && slice->node->keys != NULL && floor->exists &&
+           !floor->marks.has_leftovers && floor->marks.passed >= floor->compaction_from &&
            slice->node->delivery - floor->marks.passed >
                floor->marks.kept + 4 * raise_values_max(&slice->raise);
 }
@@ -597,14 +599,14 @@ static int tidy(struct gossip_node *node)
 {
     int error;
 
-    /* First delete, in small steps, the events that a taken floor or a leap has left in the store.
-     * Otherwise the next slice would have to remove them all at once. */
-    if (node->floor.marks.is_littered &&
-        (node->floor.marks.taken > 0 || node->authors.cut != NULL || node->floor.leap_from > 0 ||
-         node->floor.sweeps > 0))
+    /* First delete, in small steps, the events that a taken floor or a compaction has left in the
+     * store. Otherwise the next slice would have to remove them all at once. */
+    if (node->floor.marks.has_leftovers &&
+        (node->floor.marks.taken > 0 || node->authors.cut != NULL ||
+         node->floor.compaction_from > 0 || node->floor.sweeps > 0))
         error = floor_sweep(node);
-    else if (spent_has_work(node))
-        error = spent_work(node);
+    else if (reclaimable_has_work(node))
+        error = reclaimable_work(node);
     else
         return raise_apply_lists(node);
     return error < 0 ? error : 1;
@@ -659,10 +661,10 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     if (why_busy(node, retention, flags) != NULL)
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
-    if (node->floor.leap != NULL &&
-        (flags != PRUNE_LEAPING || !leap_go_on(node, retention->keep_ms)))
-        leap_end(node);
-    result = node->floor.leap == NULL ? tidy(node) : 0;
+    if (node->floor.compaction != NULL &&
+        (flags != PRUNE_COMPACTING || !compaction_go_on(node, retention->keep_ms)))
+        compaction_end(node);
+    result = node->floor.compaction == NULL ? tidy(node) : 0;
     if (result == 0 && retention->keep_bytes > 0)
         result = measure(node);
     if (result != 0)
@@ -672,17 +674,17 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
         (size_t)(retention->values_max < SLICE_EVENTS ? retention->values_max : SLICE_EVENTS);
     slice.raise.is_thinning = (flags & PRUNE_THINNING) != 0;
     slice.raise.commit.is_urgent = (flags & PRUNE_URGENT) != 0;
-    if (node->floor.leap != NULL)
-        result = run_leap(&slice);
-    else if ((result = run(&slice)) == GOSSIP_KEPT_FOR_NOW && may_leap(&slice) &&
-             leap_begin(node, retention->keep_ms) < 0)
+    if (node->floor.compaction != NULL)
+        result = run_compaction(&slice);
+    else if ((result = run(&slice)) == GOSSIP_KEPT_FOR_NOW && may_compact(&slice) &&
+             compaction_begin(node, retention->keep_ms) < 0)
         result = GOSSIP_ERR_NOMEM;
     raise_clear(&slice.raise);
     batch_clear(&slice.events);
     gossip_vclock_clear(&slice.allowed);
     if (result < 0)
         return result;
-    pruned->kept = spent_has_work(node) ? GOSSIP_KEPT_FOR_NOW : (enum gossip_kept)result;
+    pruned->kept = reclaimable_has_work(node) ? GOSSIP_KEPT_FOR_NOW : (enum gossip_kept)result;
     return GOSSIP_OK;
 }
 

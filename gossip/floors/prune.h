@@ -16,7 +16,8 @@ enum prune_flag {
     PRUNE_URGENT = 8,    /* See struct floor_commit. */
     /* Our disk is full. Do not keep events for members whose disks are jammed too. */
     PRUNE_JAMMED = 16,
-    PRUNE_LEAPING = 32, /* The next slices follow soon, and the store has room: see leap.h. */
+    PRUNE_COMPACTING =
+        32, /* The next slices follow soon, and the store has room: see compaction.h. */
 };
 
 /* The room that an event of this size takes in the store, about. */

@@ -6,7 +6,7 @@
 
 #include "gossip/base/array.h"
 #include "gossip/floors/proving.h"
-#include "gossip/floors/spent.h"
+#include "gossip/floors/reclaimable.h"
 #include "gossip/history/issued.h"
 #include "gossip/values/siblings.h"
 
@@ -146,7 +146,7 @@ static int keep_copy(struct gossip_node *node, struct raise *raise,
     if (copy_list_read(frame, &list))
         error = remove_listed(node, raise, node->authors.ids[event->author], &list);
     else
-        spent_note_copy(node, issued_original(frame, event->hash));
+        reclaimable_note_copy(node, issued_original(frame, event->hash));
     return error < 0 ? error : keep(node, raise, "", event);
 }
 
@@ -317,7 +317,7 @@ static int is_needed(struct gossip_node *node, const struct kept_event *kept, bo
     const char *key = place_key(&kept->place);
 
     if (author != NULL && author_is_contested(author, kept->excerpt.seq)) {
-        int is_spent = spent_is_kept_in_vain(node, author, &kept->excerpt);
+        int is_spent = reclaimable_is_kept(node, author, &kept->excerpt);
 
         return is_spent < 0 ? is_spent : !is_spent;
     }
@@ -344,7 +344,7 @@ int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *
         error = floor_commit_prune(node, &commit);
     *place = kept.place;
     if (more <= 0)
-        spent_forget_copies(node);
+        reclaimable_forget_copies(node);
     kept_event_clear(&kept);
     floor_commit_clear(&commit);
     return error < 0 ? error : more;
@@ -434,7 +434,7 @@ int raise_save(struct gossip_node *node, struct raise *raise)
     /* This is the store's first floor. A crash while taking one earlier may have left entries
      * behind without any mark, so plan a sweep. */
     if (!node->floor.exists)
-        raise->commit.marks.is_littered = 1;
+        raise->commit.marks.has_leftovers = 1;
     if (error >= 0)
         error = floor_commit_prune(node, &raise->commit);
     return error < 0 ? error : floor_commit_apply(node, &raise->commit);

@@ -39,8 +39,8 @@ bool raise_is_full(const struct raise *raise);
 
 size_t raise_values_max(const struct raise *raise);
 
-/* For a leap, which moves the floor later. The first notes a put to keep. The second adds those
- * puts with their proofs to the commit: NOT_FOUND as in proving_write(). */
+/* For a compaction, which moves the floor later. The first notes a put to keep. The second adds
+ * those puts with their proofs to the commit: NOT_FOUND as in proving_write(). */
 int raise_keep(struct gossip_node *node, struct raise *raise, const char *key,
                const struct gossip_event_record *event);
 int raise_add_puts(struct gossip_node *node, struct raise *raise);
@@ -53,8 +53,8 @@ int raise_save(struct gossip_node *node, struct raise *raise);
 int raise_apply_lists(struct gossip_node *node);
 
 /* Makes room in a full store by removing some kept values: those behind a cut that nobody needs
- * (spent.h), and with drops_deleted those whose key a newer event has deleted. Continues after
- * *place. Returns 1 if more are left to look at. */
+ * (reclaimable.h), and with drops_deleted those whose key a newer event has deleted. Continues
+ * after *place. Returns 1 if more are left to look at. */
 int raise_drop_kept(struct gossip_node *node, bool drops_deleted, struct place *place);
 
 #endif

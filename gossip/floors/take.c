@@ -544,7 +544,7 @@ static int save_kept(struct gossip_node *node, struct take *take)
     take->kept += (uint64_t)take->commit.changes.growth;
     take->sum += take->commit.changes.sum;
     take->commit.marks = node->floor.marks;
-    take->commit.marks.is_littered = 1;
+    take->commit.marks.has_leftovers = 1;
     error = floor_commit_save(node, &take->commit);
     kept_changes_clear(&take->commit.changes);
     batch_clear(&take->commit.records);
@@ -732,7 +732,7 @@ static int turn(struct gossip_node *node, struct take *take)
     marks->is_forced = marks->is_forced || take->is_forced;
     marks->measured = marks->passed;
     marks->bytes = 0;
-    marks->is_littered = 1;
+    marks->has_leftovers = 1;
     for (size_t i = 0; i < take->count && error >= 0; i++)
         error = turn_author(node, take, &take->authors[i]);
     if (error >= 0 && take->commit.records.record_count > 0) {
@@ -779,7 +779,7 @@ int take_work(struct gossip_node *node, struct take *take)
     if (take->state == TAKE_TURNING)
         return turn(node, take);
     error = floor_sweep(node);
-    if (error >= 0 && !node->floor.marks.is_littered)
+    if (error >= 0 && !node->floor.marks.has_leftovers)
         take->state = TAKE_KEPT;
     return error;
 }

@@ -7,7 +7,7 @@
 #include "gossip/library/service.h"
 #include "gossip/members/renewals.h"
 #include "gossip/membership.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t) };
@@ -41,7 +41,8 @@ int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluste
 static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
 {
     struct wire_hello own = {0};
-    const struct keyring_entry *entry = door_show(node, door_newest(node), &own);
+    const struct keyring_entry *entry =
+        authentication_show(node, authentication_newest(node), &own);
     bool is_read =
         certificate_read(node->crypto, own.certificate.data, own.certificate.size, &grant->issuer);
 

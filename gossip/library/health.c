@@ -14,15 +14,15 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/gap.h"
-#include "gossip/sync/goals.h"
+#include "gossip/sync/catch_up.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/readiness.h"
 
-/* Calls goals_pursue(). If that asks for an exchange, makes gossip_run() due at once. */
+/* Calls catch_up_pursue(). If that asks for an exchange, makes gossip_run() due at once. */
 static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
 {
     enum exchange_state before = peer->exchange;
-    bool is = goals_pursue(gossip->node, peer, mark);
+    bool is = catch_up_pursue(gossip->node, peer, mark);
 
     if (peer->exchange != before)
         gossip->deadline_ms = 0;
@@ -54,7 +54,7 @@ struct host_transfer host_transfer(const struct gossip *gossip)
 uint64_t gossip_catch_up(struct gossip *gossip)
 {
     (void)host_call_unheard(gossip);
-    return goals_mark(gossip->node);
+    return catch_up_mark(gossip->node);
 }
 
 bool gossip_has_caught_up(struct gossip *gossip, size_t index, uint64_t mark)

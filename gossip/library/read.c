@@ -123,8 +123,8 @@ bool event_is_for_applications(const struct gossip_event *event)
 
 int event_copy_after(struct gossip *gossip, uint64_t after, struct event_copy *copy)
 {
-    return events_follow(&gossip->node->contexts, floor_skip_litter(gossip->node, after), take_one,
-                         copy);
+    return events_follow(&gossip->node->contexts, floor_skip_leftovers(gossip->node, after),
+                         take_one, copy);
 }
 
 static void pass(struct gossip *gossip, const struct gossip_event *event)

@@ -14,7 +14,7 @@
 #include "gossip/members/renewals.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 
 uint32_t gossip_generation(const struct gossip *gossip)
 {
@@ -107,7 +107,7 @@ static int tell_peers(struct gossip *gossip, uint32_t generation)
 
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         if (node->peers.items[i]->state == GOSSIP_PEER_ALIVE)
-            error = door_tell(node, i, generation);
+            error = authentication_tell(node, i, generation);
     }
     if (error < 0)
         gossip->is_stale = true;

@@ -3,7 +3,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/repack.h"
 #include "gossip/floors/floor_store.h"
-#include "gossip/floors/leap.h"
+#include "gossip/floors/compaction.h"
 #include "gossip/floors/prune.h"
 #include "gossip/history/once.h"
 #include "gossip/library/reading.h"
@@ -34,7 +34,7 @@ static bool may_sweep(const struct gossip *gossip)
 
     /* We sweep even on a full disk if there is a reserve. The leftovers of a floor that did not fit
      * may occupy the room that deletes need. */
-    return node->floor.marks.is_littered && !leap_is_running(node) &&
+    return node->floor.marks.has_leftovers && !compaction_is_running(node) &&
            !floor_is_taking(&node->floor) &&
            (!node->space.is_read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
@@ -44,7 +44,7 @@ static bool may_repack(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
 
-    return node->floor.repack != NULL && !node->floor.marks.is_littered &&
+    return node->floor.repack != NULL && !node->floor.marks.has_leftovers &&
            !floor_is_taking(&node->floor) && !node->space.is_read_only &&
            gossip->options.transport != NULL;
 }
@@ -138,9 +138,9 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
 {
     struct gossip_time *time = gossip->options.time;
     uint64_t arrived = UINT64_MAX;
-    /* A leap takes room before it frees any. */
-    bool may_leap = (retention->flags & GOSSIP_PRUNE_STEADILY) != 0 && !gossip->read_only &&
-                    !gossip->room.is_full && !gossip->room.is_near;
+    /* A compaction takes room before it frees any. */
+    bool may_compact = (retention->flags & GOSSIP_PRUNE_STEADILY) != 0 && !gossip->read_only &&
+                       !gossip->room.is_full && !gossip->room.is_near;
     int error = GOSSIP_OK;
 
     if (retention->keep_ms > 0 && (retention->flags & GOSSIP_KEEP_AFTER_ARRIVAL) != 0)
@@ -153,7 +153,8 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
     if (arrived < gossip->node->delivery &&
         retention->keep_events < gossip->node->delivery - arrived)
         retention->keep_events = gossip->node->delivery - arrived;
-    return error < 0 ? error : room_prune(gossip, retention, may_leap ? PRUNE_LEAPING : 0, pruned);
+    return error < 0 ? error
+                     : room_prune(gossip, retention, may_compact ? PRUNE_COMPACTING : 0, pruned);
 }
 
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,

@@ -6,7 +6,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/raise.h"
-#include "gossip/floors/spent.h"
+#include "gossip/floors/reclaimable.h"
 #include "gossip/library/reading.h"
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"
@@ -443,9 +443,9 @@ static int purge(struct gossip *gossip)
     room->copies = node->floor.copies_passed;
     if (room->copies_ms <= node->now_ms)
         room->copies_settled = room->copies;
-    if (room->abandoned_at != spent_revision(node))
-        room->abandoned = spent_count_abandoned(node);
-    room->abandoned_at = spent_revision(node);
+    if (room->abandoned_at != reclaimable_revision(node))
+        room->abandoned = reclaimable_count_abandoned(node);
+    room->abandoned_at = reclaimable_revision(node);
     revision = values_revision(gossip) + room->abandoned + room->copies_settled;
     while (author != NULL &&
            !author_is_contested(author, author->stored.floor + (node->floor.marks.taken > 0)))
@@ -547,7 +547,7 @@ static void watch_pause(struct gossip *gossip, const struct gossip_usage *usage)
     struct room *room = &gossip->room;
     uint64_t used = usage->used + room->others;
 
-    if (room->floor_ms <= gossip->node->now_ms || gossip->node->floor.marks.is_littered)
+    if (room->floor_ms <= gossip->node->now_ms || gossip->node->floor.marks.has_leftovers)
         return;
     if (room->floor_used == 0)
         room->floor_used = used;
@@ -561,7 +561,7 @@ static void watch_disk(struct gossip *gossip)
 {
     struct room *room = &gossip->room;
 
-    if (room->floor_ms <= gossip->node->now_ms || gossip->node->floor.marks.is_littered)
+    if (room->floor_ms <= gossip->node->now_ms || gossip->node->floor.marks.has_leftovers)
         return;
     if (room->floor_awaits_disk && !room->is_full) {
         room->floor_ms = 0;
@@ -575,7 +575,8 @@ static void watch_disk(struct gossip *gossip)
  * copies are pruned, or the status would keep warning of it. */
 static bool has_slice(const struct gossip *gossip, bool is_over)
 {
-    return gossip->room.kept == GOSSIP_KEPT_FOR_NOW && (is_over || spent_has_work(gossip->node));
+    return gossip->room.kept == GOSSIP_KEPT_FOR_NOW &&
+           (is_over || reclaimable_has_work(gossip->node));
 }
 
 static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)

@@ -82,8 +82,8 @@ struct room {
     bool is_purging;     /* A pass is removing kept values behind cuts. */
     struct place purged;
     uint64_t purged_at;      /* The revision, as purge() computes it, when that pass began. */
-    uint64_t abandoned;      /* A cache of spent_count_abandoned(). */
-    uint64_t abandoned_at;   /* The spent_revision() for which that cache holds. */
+    uint64_t abandoned;      /* A cache of reclaimable_count_abandoned(). */
+    uint64_t abandoned_at;   /* The reclaimable_revision() for which that cache holds. */
     uint64_t copies;         /* floor.copies_passed when we last looked. */
     uint64_t copies_ms;      /* When that count will have been unchanged for a minute. */
     uint64_t copies_settled; /* Its value when it last stood still for that long. */

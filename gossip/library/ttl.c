@@ -257,7 +257,7 @@ static int scan_event(void *context, const struct gossip_record *record)
 static int scan_events(struct gossip *gossip, uint64_t *after, uint64_t end)
 {
     struct scan scan = {gossip, after, end, SCANNED_AT_ONCE};
-    int result = events_follow(&gossip->node->contexts, floor_skip_litter(gossip->node, *after),
+    int result = events_follow(&gossip->node->contexts, floor_skip_leftovers(gossip->node, *after),
                                scan_event, &scan);
 
     if (result == 0 || result == 2)

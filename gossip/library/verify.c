@@ -234,18 +234,19 @@ static int begin_at_floor(struct verification *verification)
 }
 
 /* Checks an event against the floor's marks. Returns whether it only waits to be removed. */
-static bool check_litter(struct verification *verification, const struct author *author,
-                         const struct gossip_event_record *event)
+static bool check_leftovers(struct verification *verification, const struct author *author,
+                            const struct gossip_event_record *event)
 {
     const struct floor_marks *marks = &verification->gossip->node->floor.marks;
-    bool is_litter =
+    bool is_leftover =
         verification->gossip->node->floor.exists && event->seq <= author_last_gone(author);
 
-    if (is_litter && (!marks->is_littered || event->delivery > marks->last_gone))
+    if (is_leftover && (!marks->has_leftovers || event->delivery > marks->last_gone))
         tell_floor_fault(verification, author, event->seq, "is stored, but lies below the floor");
-    if (!is_litter && event->delivery <= marks->passed && !author_is_contested(author, event->seq))
+    if (!is_leftover && event->delivery <= marks->passed &&
+        !author_is_contested(author, event->seq))
         tell_floor_fault(verification, author, event->seq, "is stored, but marked as pruned");
-    return is_litter;
+    return is_leftover;
 }
 
 static int check_event(void *context, const struct gossip_record *record)
@@ -274,7 +275,7 @@ static int check_event(void *context, const struct gossip_record *record)
         return 0;
     }
     author = node->authors.items[event->author];
-    if (check_litter(verification, author, event)) {
+    if (check_leftovers(verification, author, event)) {
         verification->events--;
         return 0;
     }

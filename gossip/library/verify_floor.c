@@ -237,7 +237,7 @@ static int check_marks(const struct check *check)
 {
     const struct gossip_node *node = check->node;
     const struct floor_marks *marks = &node->floor.marks;
-    int found = marks->is_littered ? 0 : kept_next_place(kept_spare(node), &(struct place){0});
+    int found = marks->has_leftovers ? 0 : kept_next_place(kept_spare(node), &(struct place){0});
 
     if (marks->passed > marks->measured || marks->measured > node->delivery)
         fault(check, "its marks lie past the last delivery");

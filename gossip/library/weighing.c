@@ -4,7 +4,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/floors/prune.h"
-#include "gossip/floors/spent.h"
+#include "gossip/floors/reclaimable.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
@@ -63,7 +63,7 @@ static bool is_of_fork(const struct gossip_node *node, const struct kept_event *
     const struct author *author = authors_get(&node->authors, kept->excerpt.author);
 
     if (author != NULL && author_is_contested(author, kept->excerpt.seq))
-        return !spent_is_abandoned(node, author, kept->excerpt.seq);
+        return !reclaimable_is_abandoned(node, author, kept->excerpt.seq);
     return place_key(&kept->place)[0] == '\0';
 }
 
@@ -101,7 +101,7 @@ static int weigh_contested(struct gossip_node *node, struct weighing *weighing)
 
         dot->seq = most(most(dot->seq, author->stored.floor) + 1, author->stored.cut);
         if (author->proof == NULL || dot->seq > author->stored.have ||
-            spent_is_abandoned(node, author, dot->seq))
+            reclaimable_is_abandoned(node, author, dot->seq))
             continue;
         weighing->so_far.reads++;
         error = events_read(&node->contexts, dot->author, dot->seq, dot->seq, add_contested,
@@ -114,7 +114,7 @@ static int weigh_contested(struct gossip_node *node, struct weighing *weighing)
 static uint64_t version_of(const struct gossip_node *node)
 {
     return node->delivery + marks_version(&node->floor.marks) + node->floor.marks.taken +
-           node->stats.contested + spent_revision(node);
+           node->stats.contested + reclaimable_revision(node);
 }
 
 int weighing_work(struct gossip_node *node, struct weighing *weighing)

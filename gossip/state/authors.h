@@ -41,7 +41,7 @@ struct issued {
     bool has_list;
 };
 
-/* How far the stored events behind an author's fork have copies below the floor: spent.c. */
+/* How far the stored events behind an author's fork have copies below the floor: reclaimable.c. */
 struct copied {
     uint64_t from;   /* All from this seq on have them; 0: not known. */
     uint64_t weight; /* Of these events. */

@@ -23,7 +23,7 @@ struct floor_marks {
     uint64_t measured; /* The delivery number up to which we have added up the sizes of events. */
     uint64_t bytes;    /* The size of the events after passed, up to measured. */
     /* 1: pruned events, or entries on the spare side, still wait to be deleted from the store. */
-    uint64_t is_littered;
+    uint64_t has_leftovers;
     uint64_t sum;      /* A checksum: the sum of kept_summand() over the kept events. */
     uint64_t began_ms; /* floor_began() when the store got its first floor. */
     /* 0.2.0 does not save the rest. */
@@ -82,9 +82,10 @@ struct floor {
     bool exists; /* The node keeps events, and some author's floor is above 0. */
     /* The pruned events of all authors before this number have been deleted from the store. */
     uint32_t swept;
-    uint64_t sweeps;    /* Calls of floor_sweep(). */
-    struct leap *leap;  /* leap.c; NULL: there is none. */
-    uint64_t leap_from; /* No leap begins before pruning has passed this delivery number. */
+    uint64_t sweeps;               /* Calls of floor_sweep(). */
+    struct compaction *compaction; /* compaction.c; NULL: there is none. */
+    uint64_t
+        compaction_from; /* No compaction begins before pruning has passed this delivery number. */
     size_t twins; /* How many references (references.h) have their second copy in the table. */
     struct repack *repack; /* repack.c; NULL: it has no work. */
     /* How many copies from the repair of forks, and lists of them, were pruned in this run. */

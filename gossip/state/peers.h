@@ -84,7 +84,7 @@ struct pull {
     uint64_t refused_at; /* 1 + the peer's revision when we last refused a run of it. */
 };
 
-/* What this node must get to have caught up with a peer: goals.h. */
+/* What this node must get to have caught up with a peer: catch_up.h. */
 struct goal {
     uint64_t answered; /* The node's mark when the last exchange began that was answered. */
     uint64_t reached;  /* We have all that the peer had when this mark was made. */
@@ -218,7 +218,7 @@ struct peer_rings {
     uint64_t past_boots[PAST_BOOTS_KEPT];
     /* Our exchanges with it. An answer may come after we have stopped waiting. */
     uint8_t asked[EXCHANGES_KEPT][GOSSIP_NONCE_SIZE];
-    uint64_t marks[EXCHANGES_KEPT];                  /* The node's mark when each began: goals.h. */
+    uint64_t marks[EXCHANGES_KEPT]; /* The node's mark when each began: catch_up.h. */
     struct proof_half *witnesses[WITNESSES_OF_PEER]; /* That it has shown: history/witness.h. */
 };
 

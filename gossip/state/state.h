@@ -21,7 +21,7 @@
 #include "gossip/state/signed_records.h"
 #include "gossip/state/strangers.h"
 #include "gossip/sync/amnesia.h"
-#include "gossip/sync/double.h"
+#include "gossip/sync/clone.h"
 #include "gossip/sync/suspicion.h"
 
 enum {
@@ -41,7 +41,7 @@ enum supply {
  * the old node has it unchanged if that fails. Nothing here depends on a batch that is not saved.
  */
 struct lasting {
-    uint64_t marks;                 /* Calls of goals_mark(). */
+    uint64_t marks;                 /* Calls of catch_up_mark(). */
     uint64_t above[GOSSIP_BUDGETS]; /* How often something had no room in a budget. */
     uint32_t uncharged;             /* Epochs and certificates that a new node may still take. */
     uint32_t departures;            /* Grows when a member may have left. */
@@ -185,7 +185,7 @@ struct inquiries {
     size_t count;
 };
 
-/* Catching up with peers: goals.c. */
+/* Catching up with peers: catch_up.c. */
 struct goals {
     bool has_caught_up; /* With some peer, since the node was made. */
     /* A caller has asked whether we have caught up, so exchanges request full lists of authors. */
@@ -260,7 +260,7 @@ struct gossip_node {
     /* Talking to peers. */
     struct greeter greeter;
     struct amnesia amnesia;
-    struct doubling doubling;
+    struct clone clone;
     struct pace pace;
     struct turns turns;
     struct pulls pulls;

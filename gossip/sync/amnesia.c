@@ -6,7 +6,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/base/bytes.h"
-#include "gossip/sync/double.h"
+#include "gossip/sync/clone.h"
 #include "gossip/format/fingerprint.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/state.h"
@@ -397,7 +397,7 @@ static bool advance_wait(struct gossip_node *node)
     if (amnesia->reboot.may_lack_events &&
         node->now_ms - amnesia->heard_ms < node->options.period_ms)
         return false;
-    return !double_is_open(node) &&
+    return !clone_is_open(node) &&
            (!amnesia->may_be_copy ||
             node->now_ms - amnesia->heard_ms >= node_periods(node, DOUBLE_PERIODS));
 }

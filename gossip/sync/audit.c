@@ -415,7 +415,7 @@ static int read_page(struct gossip_node *node, struct audit *audit)
 
     if (error < 0)
         return error;
-    audit->commit.changes.kept = kept_of(node); /* A leap may have switched sides. */
+    audit->commit.changes.kept = kept_of(node); /* A compaction may have switched sides. */
     if (!has_same_cuts(node, &page) || !has_our_floor(node, peer))
         return GOSSIP_ERR_FORGED;
     /* We have pruned since we asked for this page, perhaps an event that replaces one of its

@@ -16,10 +16,10 @@
 #include "gossip/state/pace.h"
 #include "gossip/sync/addresses.h"
 #include "gossip/sync/comparison.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
-#include "gossip/sync/goals.h"
+#include "gossip/sync/catch_up.h"
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/readiness.h"
@@ -75,7 +75,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     if (error < 0)
         return error;
     readiness_tell(node, peer, &opening);
-    goals_ask(node, peer, &opening);
+    catch_up_ask(node, peer, &opening);
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
     opening_write(&opening, exchange);
     digest.exchange = exchange;
@@ -219,7 +219,7 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
         return GOSSIP_OK;
     peer->revisits = 0;
     gap_note_in_step(peer);
-    goals_note_in_step(node);
+    catch_up_note_in_step(node);
     return holdings_note_all(node, peer);
 }
 
@@ -475,7 +475,7 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     if (*ret_error >= 0 && place < EXCHANGES_KEPT)
-        *ret_error = goals_note_answer(node, peer, place, &digest.authors);
+        *ret_error = catch_up_note_answer(node, peer, place, &digest.authors);
     if (*ret_error >= 0)
         *ret_error = suspicion_note_answer(node, peer);
     if (*ret_error >= 0)
@@ -484,7 +484,7 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
         *ret_error = receipts_review(
             node, number, digest.step == STEP_OPEN && !opening_read(digest.exchange).walks);
     if (*ret_error >= 0)
-        *ret_error = door_review(node, number);
+        *ret_error = authentication_review(node, number);
     if (*ret_error >= 0)
         *ret_error = gap_review(node, number);
     return verdict;

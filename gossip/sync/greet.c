@@ -19,7 +19,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/addresses.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/records_first.h"
@@ -58,7 +58,7 @@ static int send_greeting(struct gossip_node *node, const struct keyring_entry *e
 
     message->boot_count = node->boot.count;
     message->boot_id = node->boot.id;
-    door_show(node, entry, message);
+    authentication_show(node, entry, message);
     size = greeting_write(node->crypto, node->identity,
                           receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
                           data);
@@ -356,8 +356,8 @@ static int note_greeting(const struct gossip_node *node, struct peer *peer, enum
     return GOSSIP_OK;
 }
 
-int greet_answer_double(struct gossip_node *node, const struct gossip_address *address,
-                        const struct wire_hello *hello, uint64_t claim)
+int greet_answer_clone(struct gossip_node *node, const struct gossip_address *address,
+                       const struct wire_hello *hello, uint64_t claim)
 {
     /* The other process has the same identity, and so that secret. */
     return send_welcome_to(node, keyring_find(&node->keyring, &node->identity->renewal),
@@ -367,8 +367,8 @@ int greet_answer_double(struct gossip_node *node, const struct gossip_address *a
 /* A peer is alive at one address, and a hello with another boot comes from elsewhere: two processes
  * may have its key. We tell the one that we know where the other is, since it may not know any way
  * there. */
-static int tell_of_double(struct gossip_node *node, uint32_t number,
-                          const struct gossip_address *address, const struct wire_hello *hello)
+static int tell_of_clone(struct gossip_node *node, uint32_t number,
+                         const struct gossip_address *address, const struct wire_hello *hello)
 {
     const struct peer *peer = node->peers.items[number];
 
@@ -416,7 +416,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
                    greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_HELLO, greeting,
                                    certificate.key, NULL)) {
             note_hello(&node->greeter.own_hellos, greeting->message.nonce);
-            *ret_error = double_hello(node, &datagram->address, &greeting->message);
+            *ret_error = clone_hello(node, &datagram->address, &greeting->message);
         }
         return GOSSIP_DATAGRAM_MISDIRECTED;
     }
@@ -425,8 +425,8 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         return GOSSIP_DATAGRAM_FORGED;
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
-    verdict = door_admit(node, entry, &certificate, &greeting->message, &datagram->address, &peer,
-                         ret_error);
+    verdict = authentication_admit(node, entry, &certificate, &greeting->message,
+                                   &datagram->address, &peer, ret_error);
     /* We lack the key that has certified the sender. Only our own hello gets us an update. */
     if (verdict == GOSSIP_DATAGRAM_NO_ROOM && *ret_error >= 0 && !node->space.is_read_only &&
         node->keyring.missed_generation > keyring_generation(&node->keyring))
@@ -437,8 +437,8 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     note_hello(&node->peers.items[peer]->rings->hellos, greeting->message.nonce);
     if (node->peers.items[peer]->end != NULL) {
-        int result =
-            door_update_former(node, peer, entry, &datagram->address, greeting->message.nonce);
+        int result = authentication_update_former(node, peer, entry, &datagram->address,
+                                                  greeting->message.nonce);
 
         /* The welcome carries a token. With it the peer can prove its address, and then learns why
          * it is out. */
@@ -447,15 +447,16 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         *ret_error = result < 0 ? result : GOSSIP_OK;
         return GOSSIP_DATAGRAM_REFUSED;
     }
-    if (!door_is_current(node, entry)) {
-        *ret_error = door_update(node, peer, entry, &datagram->address, greeting->message.nonce);
+    if (!authentication_is_current(node, entry)) {
+        *ret_error =
+            authentication_update(node, peer, entry, &datagram->address, greeting->message.nonce);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     *ret_error = note_greeting(node, node->peers.items[peer], DATAGRAM_HELLO, greeting);
     if (*ret_error >= 0)
         *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0)
-        *ret_error = tell_of_double(node, peer, &datagram->address, &greeting->message);
+        *ret_error = tell_of_clone(node, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0 && node->peers.items[peer]->state != GOSSIP_PEER_ALIVE)
         *ret_error = answer_hello(node, peer, &datagram->address);
     /* The peer speaks under another boot than the one that we think is alive. The boot is not
@@ -495,13 +496,13 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
         return GOSSIP_DATAGRAM_FORGED;
     if (members_is_self(node, certificate.key)) {
         /* Another process has just signed our nonce with our key. */
-        *ret_error = double_welcome(node, &datagram->address, &greeting->message);
+        *ret_error = clone_welcome(node, &datagram->address, &greeting->message);
         return GOSSIP_DATAGRAM_MISDIRECTED;
     }
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
-    verdict = door_admit(node, entry, &certificate, &greeting->message, &datagram->address, &number,
-                         ret_error);
+    verdict = authentication_admit(node, entry, &certificate, &greeting->message,
+                                   &datagram->address, &number, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     if (node->peers.items[number]->end != NULL)
@@ -552,7 +553,7 @@ static enum gossip_verdict receive_update(struct gossip_node *node,
         return GOSSIP_DATAGRAM_UNASKED;
     if (!bucket_take_one(&node->greeter.strangers, &of_strangers, node->now_ms))
         return GOSSIP_DATAGRAM_LIMITED;
-    verdict = door_receive_update(node, datagram, &entry, ret_error);
+    verdict = authentication_receive_update(node, datagram, &entry, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     hello->waiting = false;
@@ -570,7 +571,7 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
 
     if (kind == DATAGRAM_UPDATE)
         return receive_update(node, datagram, ret_error);
-    verdict = door_open(node, kind, datagram, &greeting, &entry);
+    verdict = authentication_open(node, kind, datagram, &greeting, &entry);
     if (verdict == GOSSIP_DATAGRAM_FOREIGN)
         note_foreign(node, &datagram->address);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
@@ -594,7 +595,8 @@ static int hello_due(struct gossip_node *node, struct target *target)
 {
     uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
     bool is_spared = liveness_spares_hello(node, target);
-    int error = is_spared ? GOSSIP_OK : send_hello(node, target, door_choose(node, target->tries));
+    int error = is_spared ? GOSSIP_OK
+                          : send_hello(node, target, authentication_choose(node, target->tries));
 
     if (error < 0)
         return error;
@@ -730,7 +732,8 @@ static int call_targets(struct gossip_node *node)
             (target->peer != NO_PEER && former_is_member(node, peers->items[target->peer])))
             continue;
         called++;
-        error = send_hello(node, target, door_choose(node, CALLS - 1 - node->greeter.calls));
+        error =
+            send_hello(node, target, authentication_choose(node, CALLS - 1 - node->greeter.calls));
     }
     return error;
 }

@@ -14,8 +14,8 @@ int greet_proven(struct gossip_node *node, uint32_t peer, const struct gossip_ad
                  uint64_t boot_id, uint64_t counter);
 
 /* Answers the hello of a process with our own key. NOMEM. */
-int greet_answer_double(struct gossip_node *node, const struct gossip_address *address,
-                        const struct wire_hello *hello, uint64_t claim);
+int greet_answer_clone(struct gossip_node *node, const struct gossip_address *address,
+                       const struct wire_hello *hello, uint64_t claim);
 
 /* A box of a peer opens, but its boot or address is not proven yet. Sends our hello to the
  * address. */

@@ -9,7 +9,7 @@
 #include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/goals.h"
+#include "gossip/sync/catch_up.h"
 
 enum { EARLY_MS = 3000, PATIENCE_MS = 60000 };
 
@@ -114,7 +114,7 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
         tell_unfilled(node);
     /* If the peer listed its authors while it was still filling, our goal may be too low. */
     if (has_become_filled && !peer->in_step && own < FILL_DONE)
-        goals_ask_again(node, peer);
+        catch_up_ask_again(node, peer);
     peer->stage = opening->stage;
     peer->drained_hops = opening->stage == FILL_BEGUN ? opening->hops : 0;
     peer->waiting_hops = opening->stage == FILL_NEW ? opening->hops : 0;
@@ -251,7 +251,7 @@ static void review_goal(struct gossip_node *node, struct peer *peer)
     bool is_ignored = peer->stage == FILL_UNKNOWN && is_limited_and_late(node, peer);
 
     if (!peer->in_step && !is_ignored)
-        goals_review(node, peer);
+        catch_up_review(node, peer);
 }
 
 static void count_alive(const struct gossip_node *node, const struct peer *peer,

@@ -17,7 +17,8 @@
  *   NEW, BEGUN -> DONE    We have reached a peer that is DONE (a "source"), or no member can have
  *                         more than we do: see why_filled().
  *
- * A peer is "reached" once we have all that it had when it first answered this process (goals.h).
+ * A peer is "reached" once we have all that it had when it first answered this process
+ * (catch_up.h).
  *
  * The supply (enum supply) is the verdict for this process. It is renewed in each batch.
  *

@@ -2,7 +2,7 @@
 
 #include "gossip/format/eviction.h"
 #include "gossip/members/members.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 #include "gossip/sync/serve.h"
 
 /* We advance by this many generations per message. A datagram holds more renewals, which leaves
@@ -19,7 +19,7 @@ static int tell_signers(struct gossip_node *node, uint32_t number, const struct 
     int error = GOSSIP_OK;
 
     for (uint32_t i = 1; i <= issuer.generation && error >= 0; i += RENEWALS_AT_ONCE)
-        error = door_tell(node, number, i);
+        error = authentication_tell(node, number, i);
     if (error < 0 || !has_issuer)
         return error;
     return serve_record(node, number, issuer.id, issuer.bytes, issuer.size);

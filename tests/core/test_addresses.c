@@ -5,7 +5,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/renewals.h"
 #include "gossip/sync/addresses.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 #include "gossip/sync/greet.h"
 #include "tests/core/halted.h"
 
@@ -110,7 +110,7 @@ GUARD(hellos_try_the_secret_before_the_oldest)
                          GOSSIP_DATAGRAM_ACCEPTED);
     }
     for (unsigned i = 0; i < sizeof(generations) / sizeof(*generations); i++)
-        assert_int_equal(door_choose(n1, i)->renewal.generation, generations[i]);
+        assert_int_equal(authentication_choose(n1, i)->renewal.generation, generations[i]);
 }
 
 /* How many of so many slow rounds ask where a member is. */

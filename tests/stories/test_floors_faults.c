@@ -175,7 +175,7 @@ static bool has_ended(struct world *world)
     return gossip == NULL || gossip->read_only ||
            (gossip_floor(gossip, &floor) == GOSSIP_OK && floor.gap == GOSSIP_GAP_UNSAVED) ||
            (gossip == starved && allocations_left == 0) ||
-           (gossip->node->floor.marks.taken > 0 && !gossip->node->floor.marks.is_littered);
+           (gossip->node->floor.marks.taken > 0 && !gossip->node->floor.marks.has_leftovers);
 }
 
 /* The node has a floor of its own, an event that the new floor covers, and one that it does not. */

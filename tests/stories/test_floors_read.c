@@ -323,7 +323,7 @@ static void litter(struct story *story)
     compare_cursors(gossip, world_gossip(world, 0));
     assert_int_equal(world_tell_with(world, 2, &once), GOSSIP_OK);
     assert_int_equal(world_last_result(world, 2).dot.seq, 2); /* The key went with its event. */
-    gossip->node->floor.marks.is_littered = 0;
+    gossip->node->floor.marks.has_leftovers = 0;
     is_faulty(gossip, "n3:1: is stored, but lies below the floor");
     story_end(story);
 }

@@ -227,7 +227,7 @@ static void events_below_a_taken_floor(struct story *story)
 
     fill(world, 5000);
     floor_commit_begin(node, kept_of(node), &commit);
-    commit.marks = (struct floor_marks){.taken = 1, .is_littered = 1, .last_gone = 4990};
+    commit.marks = (struct floor_marks){.taken = 1, .has_leftovers = 1, .last_gone = 4990};
     assert_true(floor_commit_raise(node, &commit, (struct gossip_dot){0, 4990}) >= 0);
     assert_int_equal(floor_commit_save(node, &commit), GOSSIP_OK);
     assert_int_equal(floor_commit_apply(node, &commit), GOSSIP_OK);

@@ -273,7 +273,7 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
     struct floor *floor = &gossip->node->floor;
 
     use(gossip, 0);
-    floor->marks.is_littered = 1;
+    floor->marks.has_leftovers = 1;
     assert_true(retention_has_work(gossip));
     floor->stage = FLOOR_FILLING; /* Its values gather on the side that a sweep empties. */
     assert_false(retention_has_work(gossip));
@@ -290,7 +290,7 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
     room_brief(gossip);
     assert_int_equal(gossip->node->space.floor_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
     assert_int_equal(gossip->node->space.batch_bytes, GOSSIP_STORE_MAX_LEAST / 32);
-    floor->marks.is_littered = 0;
+    floor->marks.has_leftovers = 0;
     use(gossip, MIB);
     assert_int_not_equal(gossip->node->space.floor_ms, 0);
     use(gossip, MIB / 2); /* Room ends the pause. */

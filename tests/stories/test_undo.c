@@ -32,7 +32,7 @@ static struct {
     unsigned obstacles[UNDO_FORKED + 1];
     unsigned logs[KEY_LOG_GIVEN_UP + 1];
     unsigned puts_of_lacking;
-    unsigned leaps;
+    unsigned compactions;
     unsigned thinned;
     unsigned evictions;
 } met;
@@ -397,8 +397,8 @@ static void test_any_history(void **state)
                 met.logs[KEY_LOG_FOUND] > met.logs[KEY_LOG_GIVEN_UP]);
 }
 
-/* Prunes in small steps, and plans between them. It either may leap, or thins the floor as a full
- * store does. */
+/* Prunes in small steps, and plans between them. It either may compact, or thins the floor as a
+ * full store does. */
 static void prune_and_plan(struct world *world, unsigned node, uint64_t events, bool thins)
 {
     const struct gossip_retention rules = {
@@ -412,7 +412,7 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
     world_ask_members(world, node);
     world_run(world, STORY_SECOND_MS);
     do {
-        bool is_leaping = gossip->node->floor.leap != NULL;
+        bool is_compacting = gossip->node->floor.compaction != NULL;
         uint64_t side = gossip->node->floor.marks.side;
 
         assert_true(++steps < 10 * BURST);
@@ -420,17 +420,18 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
         pruned = (struct gossip_pruned){.size = sizeof(pruned)};
         checker_set_retention(checker, &rules);
         gossip->room.is_forcing = thins; /* The checker reads this. */
-        assert_int_equal(prune_slice(gossip->node, &rules, thins ? PRUNE_THINNING : PRUNE_LEAPING,
+        assert_int_equal(prune_slice(gossip->node, &rules,
+                                     thins ? PRUNE_THINNING : PRUNE_COMPACTING,
                                      time->ops->wall_ms(time), &pruned),
                          GOSSIP_OK);
         gossip->room.is_forcing = false;
         checker_set_retention(checker, NULL);
-        met.leaps += is_leaping && gossip->node->floor.marks.side != side;
+        met.compactions += is_compacting && gossip->node->floor.marks.side != side;
     } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
     met.thinned += gossip->node->floor.marks.is_thinned > 0;
 }
 
-/* A leaps, B thins its floor, and C is evicted, which may take back some of its writes. */
+/* A compacts, B thins its floor, and C is evicted, which may take back some of its writes. */
 static void any_floor(struct story *story)
 {
     struct world *world = story_begin(story, NODES);
@@ -465,7 +466,7 @@ static void test_any_floor(void **state)
     story_tell_of_disks(any_floor);
     if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
         return;
-    assert_true(met.leaps > 0 && met.thinned > 0 && met.evictions > 0);
+    assert_true(met.compactions > 0 && met.thinned > 0 && met.evictions > 0);
     assert_true(met.puts_of_lacking > 0 && met.verdicts[UNDO_UNKNOWN] > 0);
 }
 

@@ -47,12 +47,12 @@ ROOMS = {
 # The files of gossip/sync/, from the lowest row to the highest. A file calls only files in lower
 # rows, and those in its own string, with which it forms a circle.
 SYNC_ROWS = [
-    ["congestion", "window", "relay", "goals", "reboot", "records_first", "pruned_branch"],
+    ["congestion", "window", "relay", "catch_up", "reboot", "records_first", "pruned_branch"],
     ["flow serve", "readiness"],
     ["spread", "pages"],
-    ["pull", "audit", "door"],
+    ["pull", "audit", "authentication"],
     ["liveness suspicion addresses reports receipts", "receive forks", "refuse"],
-    ["greet double", "gap", "comparison", "branch_relay"],
+    ["greet clone", "gap", "comparison", "branch_relay"],
     ["amnesia", "walk", "record_search"],
     ["exchange", "leaving"],
     ["round"],
@@ -62,7 +62,7 @@ SYNC_PLACES = {name: (row, circle) for row, circles in enumerate(SYNC_ROWS, 1)
 # Headers that a lower room includes for the structs that they declare.
 DECLARED_ABOVE = {
     "gossip/state/state.h": {"gossip/node.h", "gossip/publish/reissue.h", "gossip/sync/amnesia.h",
-                             "gossip/sync/double.h", "gossip/sync/suspicion.h"},
+                             "gossip/sync/clone.h", "gossip/sync/suspicion.h"},
 }
 EXAMPLE_HEADERS = {"gossip/" + name for name in PUBLIC_HEADERS}
 
@@ -165,18 +165,18 @@ FIELD_OWNERS = {
     "sync/pruned_branch": ["reissue.pages_ms"],
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],
-    "floors/leap": ["floor.leap", "floor.leap_from"],
+    "floors/compaction": ["floor.compaction", "floor.compaction_from"],
     "floors/prune": ["floor.still_ms"],
     "floors/raise": ["applied", "floor.copies_passed"],
     "floors/take": ["floor.stage"],
     "sync/amnesia": ["amnesia", "reboot.noted", "reboot.was_running"],
     "sync/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp", "holdings.branch_cuts"],
-    "sync/door": ["since_start.refused", "strangers"],
-    "sync/double": ["doubling", "gossip_node.doubling"],
+    "sync/authentication": ["since_start.refused", "strangers"],
+    "sync/clone": ["clone", "gossip_node.clone"],
     "sync/flow": ["flows"],
     "sync/forks": ["inquiries", "inquiry"],
     "sync/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason", "floor.giver"],
-    "sync/goals": ["goals", "goal", "lasting.marks"],
+    "sync/catch_up": ["goals", "goal", "lasting.marks"],
     "sync/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
     "sync/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms"],
     "sync/pages": ["gossip_node.pages"],
@@ -207,7 +207,7 @@ FOREIGN_WRITES = {
     "publish/reissue": ["reissue.has_forgotten_put", "reissue.is_full", "reissue.seek_ms", "reissue.seeks",
                         "reissue.waiting", "reissue.waiting_bytes", "reissue.waiting_count"],
     "sync/comparison": ["gossip_node.have"],  # Only as an exhibit of the museum.
-    "sync/door": ["keyring.missed_generation"],
+    "sync/authentication": ["keyring.missed_generation"],
     "sync/records_first": ["pull.again"],
     "sync/refuse": ["own_standing.has_untold"],
     "sync/suspicion": ["reported.fresh_ms"],

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cmd/base/child.h"
-#include "cmd/lab/run/way.h"
+#include "cmd/lab/run/failure_signature.h"
 #include "cmd/lab/run/workers.h"
 
 /* Nodes that have lost each other try again once a minute. */
@@ -24,7 +24,7 @@ enum finding {
 struct goal {
     uint64_t seed;
     unsigned line;
-    struct way *way;
+    struct failure_signature *signature;
     bool can_wait;
     int later; /* What is found with patience. */
 };
@@ -76,7 +76,8 @@ static enum finding play_once(struct script *script, const struct goal *goal, bo
             continue;
         if (is_patient)
             return is_of_loss && has_lost_event(&journal) ? FOUND_LOST : FOUND_LASTING;
-        if (way_is_kept(goal->way, way_take(script, &journal, check)))
+        if (failure_signature_is_kept(goal->signature,
+                                      failure_signature_take(script, &journal, check)))
             return FOUND_SAME;
     }
     return is_patient ? FOUND_LATE : FOUND_NOTHING;
@@ -224,16 +225,17 @@ unsigned reduce(struct script *script, const struct report *failed, reduce_progr
     const struct check *failure = outcome_failure(failed->outcome);
     struct goal goal = {.seed = failed->seed,
                         .line = failure->line,
-                        .way = way_take(failed->script, failed->journal, failure)};
+                        .signature =
+                            failure_signature_take(failed->script, failed->journal, failure)};
     char error[SCRIPT_ERROR_MAX];
     unsigned tries = 0;
 
     settle_times(script);
-    goal.can_wait = way_can_wait(script_statement_in(script, goal.line));
+    goal.can_wait = failure_signature_can_wait(script_statement_in(script, goal.line));
     if (script_check(script, error) && find(script, &goal, false) == FOUND_SAME) {
         goal.later = goal.can_wait ? find(script, &goal, true) : FOUND_NOTHING;
         tries = drop_all(script, &goal, progress, context);
     }
-    way_destroy(goal.way);
+    failure_signature_destroy(goal.signature);
     return tries;
 }

@@ -23,7 +23,7 @@ enum {
 };
 
 /* What one update works with. */
-struct survey {
+struct lag_update {
     const struct subject *subject;
     struct gossip_store *store;
     uint64_t wall_ms;
@@ -33,9 +33,9 @@ struct survey {
     struct gossip_vclock has; /* The events of the member that is being judged. */
 };
 
-static int list_authors(struct lags *lags, struct survey *survey)
+static int list_authors(struct lags *lags, struct lag_update *update)
 {
-    uint32_t count = (uint32_t)gossip_author_count(survey->subject->gossip);
+    uint32_t count = (uint32_t)gossip_author_count(update->subject->gossip);
     int error = GOSSIP_OK;
 
     if (count > lags->newest_count) {
@@ -47,30 +47,30 @@ static int list_authors(struct lags *lags, struct survey *survey)
         while (lags->newest_count < count)
             newest[lags->newest_count++] = (struct gossip_vclock){0};
     }
-    survey->authors = calloc((size_t)count + 1, sizeof(*survey->authors));
-    if (!survey->authors)
+    update->authors = calloc((size_t)count + 1, sizeof(*update->authors));
+    if (!update->authors)
         return GOSSIP_ERR_NOMEM;
-    survey->author_count = count;
+    update->author_count = count;
     for (uint32_t i = 0; i < count && error == GOSSIP_OK; i++)
-        error = gossip_author(survey->subject->gossip, i, &survey->authors[i]);
+        error = gossip_author(update->subject->gossip, i, &update->authors[i]);
     return error;
 }
 
-static int read_newest(struct lags *lags, const struct survey *survey)
+static int read_newest(struct lags *lags, const struct lag_update *update)
 {
     unsigned reads = 0;
     int error = GOSSIP_OK;
 
-    for (uint32_t i = 0; i < survey->author_count && reads < CLOCKS_MAX && error >= 0; i++) {
-        uint32_t number = lags->next_author++ % survey->author_count;
-        const struct gossip_author *author = &survey->authors[number];
+    for (uint32_t i = 0; i < update->author_count && reads < CLOCKS_MAX && error >= 0; i++) {
+        uint32_t number = lags->next_author++ % update->author_count;
+        const struct gossip_author *author = &update->authors[number];
         struct gossip_event event;
 
         if (author->is_own || author->have <= author->floor ||
             gossip_vclock_get(&lags->newest[number], number) == author->have)
             continue;
         reads++;
-        error = gossip_event_get(survey->subject->gossip, (struct gossip_dot){number, author->have},
+        error = gossip_event_get(update->subject->gossip, (struct gossip_dot){number, author->have},
                                  &event);
         if (error == GOSSIP_OK)
             error = gossip_vclock_copy(&lags->newest[number], event.clock);
@@ -78,16 +78,16 @@ static int read_newest(struct lags *lags, const struct survey *survey)
     return error;
 }
 
-/* Puts all that the member is known to have into survey->has. */
-static int gather(const struct lags *lags, struct survey *survey,
+/* Puts all that the member is known to have into update->has. */
+static int gather(const struct lags *lags, struct lag_update *update,
                   const struct gossip_member *member)
 {
     int error =
-        gossip_vclock_copy(&survey->has, member->has ? member->has : &(struct gossip_vclock){0});
+        gossip_vclock_copy(&update->has, member->has ? member->has : &(struct gossip_vclock){0});
 
-    for (uint32_t i = 0; i < survey->author_count && error == GOSSIP_OK; i++)
-        if (memcmp(survey->authors[i].key, member->key, GOSSIP_KEY_SIZE) == 0)
-            error = gossip_vclock_merge(&survey->has, &lags->newest[i]);
+    for (uint32_t i = 0; i < update->author_count && error == GOSSIP_OK; i++)
+        if (memcmp(update->authors[i].key, member->key, GOSSIP_KEY_SIZE) == 0)
+            error = gossip_vclock_merge(&update->has, &lags->newest[i]);
     return error;
 }
 
@@ -106,66 +106,66 @@ static int note_oldest(void *context, const struct gossip_record *record)
 
 /* Reads the time of the author's first event that the member lacks. gossip_event_get() would also
  * work out its clock, from up to 64 events. */
-static int read_oldest(const struct survey *survey, uint32_t author, uint64_t *oldest_ms)
+static int read_oldest(const struct lag_update *update, uint32_t author, uint64_t *oldest_ms)
 {
-    uint64_t has = gossip_vclock_get(&survey->has, author);
-    uint64_t floor = survey->authors[author].floor;
+    uint64_t has = gossip_vclock_get(&update->has, author);
+    uint64_t floor = update->authors[author].floor;
     uint64_t seq = (has > floor ? has : floor) + 1;
 
-    if (!survey->store)
+    if (!update->store)
         return GOSSIP_OK;
-    return survey->store->ops->read(survey->store, author, seq, seq, note_oldest, oldest_ms);
+    return update->store->ops->read(update->store, author, seq, seq, note_oldest, oldest_ms);
 }
 
-static uint64_t age_of(const struct survey *survey, uint64_t time_ms)
+static uint64_t age_of(const struct lag_update *update, uint64_t time_ms)
 {
     if (time_ms == UINT64_MAX)
         return UINT64_MAX;
-    return survey->wall_ms > time_ms ? survey->wall_ms - time_ms : 0;
+    return update->wall_ms > time_ms ? update->wall_ms - time_ms : 0;
 }
 
-static int measure(const struct survey *survey, struct lag *lag)
+static int measure(const struct lag_update *update, struct lag *lag)
 {
-    bool reads_all = gossip_peer_count(survey->subject->gossip) * survey->author_count <= AGES_MAX;
+    bool reads_all = gossip_peer_count(update->subject->gossip) * update->author_count <= AGES_MAX;
     uint64_t oldest_ms = UINT64_MAX;
     uint64_t most = 0;
     uint32_t most_author = 0;
     int error = GOSSIP_OK;
 
-    for (uint32_t i = 0; i < survey->author_count && error >= 0; i++) {
-        uint64_t has = gossip_vclock_get(&survey->has, i);
-        uint64_t lacks = survey->authors[i].have > has ? survey->authors[i].have - has : 0;
+    for (uint32_t i = 0; i < update->author_count && error >= 0; i++) {
+        uint64_t has = gossip_vclock_get(&update->has, i);
+        uint64_t lacks = update->authors[i].have > has ? update->authors[i].have - has : 0;
 
         lag->lacks += lacks;
-        lag->lacks_pruned |= lacks > 0 && has < survey->authors[i].floor;
+        lag->lacks_pruned |= lacks > 0 && has < update->authors[i].floor;
         if (lacks > most) {
             most = lacks;
             most_author = i;
         }
         if (lacks > 0 && reads_all)
-            error = read_oldest(survey, i, &oldest_ms);
+            error = read_oldest(update, i, &oldest_ms);
     }
     if (most > 0 && !reads_all)
-        error = read_oldest(survey, most_author, &oldest_ms);
-    lag->behind_ms = age_of(survey, oldest_ms);
+        error = read_oldest(update, most_author, &oldest_ms);
+    lag->behind_ms = age_of(update, oldest_ms);
     return error < 0 ? error : GOSSIP_OK;
 }
 
 /* Of a peer that was never in step, the library tells only how many events it lacks. At best these
  * are the newest ones. */
-static int measure_by_count(const struct survey *survey, uint64_t lacks, struct lag *lag)
+static int measure_by_count(const struct lag_update *update, uint64_t lacks, struct lag *lag)
 {
-    uint64_t last = gossip_last_delivery(survey->subject->gossip);
+    uint64_t last = gossip_last_delivery(update->subject->gossip);
     uint64_t oldest_ms = UINT64_MAX;
     int error = GOSSIP_OK;
 
-    if (survey->store)
-        error = survey->store->ops->follow(survey->store, last > lacks ? last - lacks : 0,
+    if (update->store)
+        error = update->store->ops->follow(update->store, last > lacks ? last - lacks : 0,
                                            note_oldest, &oldest_ms);
     lag->is_known = true;
     lag->lacks = lacks;
-    lag->lacks_pruned = lag->lacks_pruned && lacks > subject_events_kept(survey->subject);
-    lag->behind_ms = age_of(survey, oldest_ms);
+    lag->lacks_pruned = lag->lacks_pruned && lacks > subject_events_kept(update->subject);
+    lag->behind_ms = age_of(update, oldest_ms);
     return error < 0 ? error : GOSSIP_OK;
 }
 
@@ -204,10 +204,10 @@ static void add_losses(const struct gossip_peer *peer, struct lag *lag)
                lag->why.size > 0 ? "; it " : "", peer->answered, peer->exchanges);
 }
 
-static void explain_alive(const struct survey *survey, const struct gossip_peer *peer,
+static void explain_alive(const struct lag_update *update, const struct gossip_peer *peer,
                           struct lag *lag)
 {
-    bool is_late = lag->behind_ms != UINT64_MAX && lag->behind_ms > survey->grace_ms;
+    bool is_late = lag->behind_ms != UINT64_MAX && lag->behind_ms > update->grace_ms;
 
     if (!lag->is_known) {
         say(lag, LAG_GOOD, "unknown", "answers; has not told yet what it has");
@@ -225,19 +225,19 @@ static void explain_alive(const struct survey *survey, const struct gossip_peer 
     }
 }
 
-static void explain_peer(const struct survey *survey, size_t index,
+static void explain_peer(const struct lag_update *update, size_t index,
                          const struct gossip_member *member, const struct gossip_peer *peer,
                          struct lag *lag)
 {
-    enum reach state = subject_reach(survey->subject, index, peer);
+    enum reach state = subject_reach(update->subject, index, peer);
 
-    if (say_trouble(survey->subject, index, lag)) {
+    if (say_trouble(update->subject, index, lag)) {
         if (is_lossy(peer))
             add_losses(peer, lag);
         return;
     }
     if (state == REACH_ALIVE)
-        explain_alive(survey, peer, lag);
+        explain_alive(update, peer, lag);
     else if (state == REACH_INDIRECT)
         say(lag, member->is_reported ? LAG_GOOD : LAG_UNSURE, "indirect",
             "does not answer; others heard it lately");
@@ -249,26 +249,26 @@ static void explain_peer(const struct survey *survey, size_t index,
         say(lag, LAG_BAD, "unreached", "was not heard since this node started");
 }
 
-static int judge_peer(const struct lags *lags, struct survey *survey, size_t index,
+static int judge_peer(const struct lags *lags, struct lag_update *update, size_t index,
                       const struct gossip_member *member, struct lag *lag)
 {
     struct gossip_peer peer;
-    int error = gossip_peer(survey->subject->gossip, index, &peer);
+    int error = gossip_peer(update->subject->gossip, index, &peer);
 
     if (error == GOSSIP_OK)
-        error = gather(lags, survey, member);
+        error = gather(lags, update, member);
     if (error == GOSSIP_OK)
-        error = measure(survey, lag);
-    lag->is_known = member->has || survey->has.count > 0;
+        error = measure(update, lag);
+    lag->is_known = member->has || update->has.count > 0;
     if (error == GOSSIP_OK && member->lacks < lag->lacks)
-        error = measure_by_count(survey, member->lacks, lag);
+        error = measure_by_count(update, member->lacks, lag);
     if (error < 0)
         return error;
     lag->address = peer.address;
     lag->heard_ms = peer.heard_ms;
     if (!lag->is_known)
         lag->behind_ms = UINT64_MAX;
-    explain_peer(survey, index, member, &peer, lag);
+    explain_peer(update, index, member, &peer, lag);
     return GOSSIP_OK;
 }
 
@@ -298,11 +298,11 @@ static void judge_self(const struct subject *subject, struct lag *lag)
     }
 }
 
-static int judge(const struct lags *lags, struct survey *survey, size_t index, struct lag *lag)
+static int judge(const struct lags *lags, struct lag_update *update, size_t index, struct lag *lag)
 {
     struct gossip_member member = {.size = sizeof(member)};
-    int error = gossip_member_get(survey->subject->gossip, index, &member);
-    enum shown_state state = health_state(survey->subject, index);
+    int error = gossip_member_get(update->subject->gossip, index, &member);
+    enum shown_state state = health_state(update->subject, index);
 
     if (error < 0)
         return error;
@@ -317,11 +317,11 @@ static int judge(const struct lags *lags, struct survey *survey, size_t index, s
         say(lag, LAG_GONE, "evicted", "is a former key; its name has a new one");
     else if (member.state == GOSSIP_MEMBER_EVICTED)
         say(lag, LAG_GONE, "evicted",
-            subject_is_removed(survey->subject, &member) ? "was removed" : "is out of the cluster");
+            subject_is_removed(update->subject, &member) ? "was removed" : "is out of the cluster");
     else if (member.is_self)
-        judge_self(survey->subject, lag);
+        judge_self(update->subject, lag);
     else
-        error = judge_peer(lags, survey, index, &member, lag);
+        error = judge_peer(lags, update, index, &member, lag);
     return lag->why.failed ? GOSSIP_ERR_NOMEM : error;
 }
 
@@ -352,10 +352,10 @@ int lags_update(struct lags *lags, const struct subject *subject, struct gossip_
                 uint32_t period_ms, uint64_t wall_ms)
 {
     size_t count = gossip_member_count(subject->gossip);
-    struct survey survey = {.subject = subject,
-                            .store = store,
-                            .wall_ms = wall_ms,
-                            .grace_ms = GRACE_LEAST_MS + GRACE_ROUNDS * count * period_ms};
+    struct lag_update update = {.subject = subject,
+                                .store = store,
+                                .wall_ms = wall_ms,
+                                .grace_ms = GRACE_LEAST_MS + GRACE_ROUNDS * count * period_ms};
     int error;
 
     clear_items(lags);
@@ -363,14 +363,14 @@ int lags_update(struct lags *lags, const struct subject *subject, struct gossip_
     if (!lags->items)
         return GOSSIP_ERR_NOMEM;
     lags->count = count;
-    error = list_authors(lags, &survey);
+    error = list_authors(lags, &update);
     if (error == GOSSIP_OK)
-        error = read_newest(lags, &survey);
+        error = read_newest(lags, &update);
     for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
-        error = judge(lags, &survey, i, &lags->items[i]);
+        error = judge(lags, &update, i, &lags->items[i]);
     qsort(lags->items, count, sizeof(*lags->items), compare_lags);
-    gossip_vclock_clear(&survey.has);
-    free(survey.authors);
+    gossip_vclock_clear(&update.has);
+    free(update.authors);
     return error;
 }
 

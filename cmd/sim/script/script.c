@@ -102,7 +102,7 @@ bool script_is_random(const struct script *script)
     return false;
 }
 
-static void read_when(struct reader *reader, struct statement *statement)
+static void read_when(struct script_reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, "at")) {
         statement->is_at = true;
@@ -131,7 +131,7 @@ static void clear_statement(struct statement *statement)
     free(statement->values);
 }
 
-static void add_statement(struct reader *reader, struct statement *statement)
+static void add_statement(struct script_reader *reader, struct statement *statement)
 {
     struct script *script = reader->script;
 
@@ -146,7 +146,7 @@ static void add_statement(struct reader *reader, struct statement *statement)
 }
 
 /* A time alone in a line holds for the next statement; *time keeps it until then. */
-static void read_line(struct reader *reader, struct statement *time)
+static void read_line(struct script_reader *reader, struct statement *time)
 {
     struct script *script = reader->script;
     struct statement statement = {.line = reader->line};
@@ -189,7 +189,7 @@ static void read_line(struct reader *reader, struct statement *time)
 }
 
 /* Reads the rest of the text. A time alone at its end is left in *ret_time. */
-static void read_lines(struct reader *reader, struct statement *ret_time)
+static void read_lines(struct script_reader *reader, struct statement *ret_time)
 {
     *ret_time = (struct statement){0};
     while (reader->at < reader->end && !reader->failed) {
@@ -201,7 +201,7 @@ static void read_lines(struct reader *reader, struct statement *ret_time)
 }
 
 /* Frees reader, and checks the whole script. */
-static bool finish_reading(struct reader *reader)
+static bool finish_reading(struct script_reader *reader)
 {
     struct script *script = reader->script;
     char *error = reader->error;
@@ -231,13 +231,13 @@ void script_start(struct script *script, const char *name)
 bool script_read(struct script *script, const char *name, const char *text, size_t size,
                  char ret_error[SCRIPT_ERROR_MAX])
 {
-    struct reader *reader = room_new(sizeof(*reader));
+    struct script_reader *reader = room_new(sizeof(*reader));
     struct statement time;
 
     script_start(script, name);
     script->text = room_copy(text, size);
     script->size = size;
-    *reader = (struct reader){
+    *reader = (struct script_reader){
         .script = script, .at = script->text, .end = script->text + size, .error = ret_error};
     if (size > SCRIPT_SIZE_MAX) {
         reader->line = 1;
@@ -290,7 +290,7 @@ static bool add_text(struct script *script, const char *text, bool is_one_statem
                      char ret_error[SCRIPT_ERROR_MAX])
 {
     const struct script_extent before = script_extent(script);
-    struct reader *reader = room_new(sizeof(*reader));
+    struct script_reader *reader = room_new(sizeof(*reader));
     size_t length = strlen(text);
     struct statement time;
 
@@ -302,11 +302,11 @@ static bool add_text(struct script *script, const char *text, bool is_one_statem
     memcpy(script->text + before.size, text, length);
     memcpy(script->text + before.size + length, "\n", 2);
     script->size = before.size + length + 1;
-    *reader = (struct reader){.script = script,
-                              .at = script->text + before.size,
-                              .end = script->text + script->size,
-                              .line = before.line_count,
-                              .error = ret_error};
+    *reader = (struct script_reader){.script = script,
+                                     .at = script->text + before.size,
+                                     .end = script->text + script->size,
+                                     .line = before.line_count,
+                                     .error = ret_error};
     if (is_one_statement && strchr(text, '\n'))
         reader_fail(reader, "found the byte 0x0a, expected text");
     else if (script->size > SCRIPT_SIZE_MAX)

@@ -76,7 +76,7 @@ bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_
     return describe(at, end, false, ret_error, size);
 }
 
-void reader_refuse_lookalike(struct reader *reader, const char *at, const char *end,
+void reader_refuse_lookalike(struct script_reader *reader, const char *at, const char *end,
                              bool only_quotes)
 {
     char error[SCRIPT_ERROR_MAX];

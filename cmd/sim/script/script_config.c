@@ -85,7 +85,7 @@ static void add_any_address(const void *context, unsigned node, struct text *ret
 }
 
 /* Has node read its file, with the line of statement at the end unless that is NULL. */
-static void try_at(struct reader *reader, struct statement *statement, unsigned node)
+static void try_at(struct script_reader *reader, struct statement *statement, unsigned node)
 {
     struct node_options options;
     struct text lines = {0};
@@ -106,7 +106,7 @@ static void try_at(struct reader *reader, struct statement *statement, unsigned 
     text_clear(&lines);
 }
 
-void reader_try_settings(struct reader *reader)
+void reader_try_settings(struct script_reader *reader)
 {
     for (unsigned i = 0; i < reader->script->node_count && !reader->failed; i++)
         try_at(reader, NULL, i);
@@ -114,7 +114,7 @@ void reader_try_settings(struct reader *reader)
 
 /* The name of the setting stands before the first =, or else last. Makes it a token of its own, and
  * leaves the value in those after it. Sets *ret_equals to that =, or to NULL. */
-static struct token split(struct reader *reader, size_t *ret_index, const char **ret_equals)
+static struct token split(struct script_reader *reader, size_t *ret_index, const char **ret_equals)
 {
     struct token *token = &reader->tokens[reader->next];
     struct token name;
@@ -134,7 +134,7 @@ static struct token split(struct reader *reader, size_t *ret_index, const char *
     return name;
 }
 
-void reader_read_config(struct reader *reader, struct statement *statement)
+void reader_read_config(struct script_reader *reader, struct statement *statement)
 {
     static const char *const chosen[] = {"dir", "listen", "allow-faults", "faults"};
     const struct token *last = &reader->tokens[reader->token_count - 1];

@@ -8,7 +8,7 @@
 enum { COUNT_MAX = 1000000000 };
 
 /* Reads >= or <=, if one comes. */
-static void read_sign(struct reader *reader, struct statement *statement)
+static void read_sign(struct script_reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, ">="))
         statement->comparison = COMPARE_AT_LEAST;
@@ -16,14 +16,14 @@ static void read_sign(struct reader *reader, struct statement *statement)
         statement->comparison = COMPARE_AT_MOST;
 }
 
-static void read_bound(struct reader *reader, struct statement *statement)
+static void read_bound(struct script_reader *reader, struct statement *statement)
 {
     read_sign(reader, statement);
     if (statement->comparison == COMPARE_EQUAL)
         reader_refuse(reader, reader_peek(reader), "<= or >=");
 }
 
-static void read_count(struct reader *reader, struct statement *statement)
+static void read_count(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
     read_sign(reader, statement);
@@ -31,20 +31,20 @@ static void read_count(struct reader *reader, struct statement *statement)
         reader_need_number(reader, "another node, >=, <= or how many", 0, COUNT_MAX);
 }
 
-static void read_store(struct reader *reader, struct statement *statement)
+static void read_store(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
     read_bound(reader, statement);
     statement->number = reader_need_size(reader, 0, UINT32_MAX);
 }
 
-static void read_pairs(struct reader *reader, struct statement *statement)
+static void read_pairs(struct script_reader *reader, struct statement *statement)
 {
     read_sign(reader, statement);
     statement->number = reader_need_number(reader, ">=, <= or how many pairs", 0, COUNT_MAX);
 }
 
-static void read_latency(struct reader *reader, struct statement *statement)
+static void read_latency(struct script_reader *reader, struct statement *statement)
 {
     static const struct unit plain = {"", 1};
     const struct token *token = reader_take(reader);
@@ -67,7 +67,7 @@ static void read_latency(struct reader *reader, struct statement *statement)
     statement->number = reader_need_time(reader, "the limit", 0, SCRIPT_TIME_MAX);
 }
 
-static void read_datagrams(struct reader *reader, struct statement *statement)
+static void read_datagrams(struct script_reader *reader, struct statement *statement)
 {
     static const struct unit thousandths = {"", 1000};
     const struct token *token;
@@ -87,7 +87,7 @@ static void read_datagrams(struct reader *reader, struct statement *statement)
         reader_refuse(reader, reader_peek(reader), "event or delivery");
 }
 
-static void read_member(struct reader *reader, struct statement *statement)
+static void read_member(struct script_reader *reader, struct statement *statement)
 {
     do
         reader_add_nodes(reader, &statement->others);
@@ -101,7 +101,7 @@ static void read_member(struct reader *reader, struct statement *statement)
 }
 
 /* Reads the nodes, which may be left out. */
-static void read_among(struct reader *reader, struct statement *statement)
+static void read_among(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token = reader_peek(reader);
 
@@ -113,7 +113,7 @@ static void read_among(struct reader *reader, struct statement *statement)
     reader_need_subject(reader, statement);
 }
 
-static void read_clock(struct reader *reader, struct statement *statement)
+static void read_clock(struct script_reader *reader, struct statement *statement)
 {
     statement->is_all = false;
     if (token_looks_like_dot(reader_peek(reader))) {
@@ -125,7 +125,7 @@ static void read_clock(struct reader *reader, struct statement *statement)
     reader_need_clock(reader, statement);
 }
 
-static void read_relation(struct reader *reader, struct statement *statement)
+static void read_relation(struct script_reader *reader, struct statement *statement)
 {
     statement->dots[0] = reader_need_dot(reader);
     statement->dots[1] = reader_need_dot(reader);
@@ -133,7 +133,7 @@ static void read_relation(struct reader *reader, struct statement *statement)
         reader_need_one_of(reader, relation_words, RELATIONS, "before, after, equal or concurrent");
 }
 
-static void read_exit(struct reader *reader, struct statement *statement)
+static void read_exit(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
     statement->number = reader_need_number(reader, "another node, or an exit code", 0, 255);
@@ -166,7 +166,7 @@ const struct script_row expectation_rows[EXPECTATIONS] = {
     [EXPECT_REFUSED] = {"refused", read_count, TRAIT_EACH},
 };
 
-static void refuse_name(struct reader *reader, const struct token *token)
+static void refuse_name(struct script_reader *reader, const struct token *token)
 {
     struct text names = {0};
 
@@ -177,7 +177,7 @@ static void refuse_name(struct reader *reader, const struct token *token)
     text_clear(&names);
 }
 
-void reader_read_expectation(struct reader *reader, struct statement *statement)
+void reader_read_expectation(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token;
     int found;

@@ -7,7 +7,7 @@
 #include "gossip/base/utf8.h"
 #include "gossip/values.h"
 
-static void need_key(struct reader *reader, struct statement *statement)
+static void need_key(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token = reader_peek(reader);
     bool takes_nodes = statement->kind != STATEMENT_GET && !statement->is_all;
@@ -27,7 +27,7 @@ static void need_key(struct reader *reader, struct statement *statement)
 }
 
 /* A name can be given again; it means the last get that has it. */
-static void need_read(struct reader *reader, struct statement *statement)
+static void need_read(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token = reader_take(reader);
 
@@ -46,7 +46,7 @@ static void need_read(struct reader *reader, struct statement *statement)
 }
 
 /* Reads which values a write replaces, unless the line has said that already. */
-static bool take_replaced(struct reader *reader, struct statement *statement)
+static bool take_replaced(struct script_reader *reader, struct statement *statement)
 {
     if (!statement->key || statement->read > 0 || statement->condition != GOSSIP_ALWAYS)
         return false;
@@ -62,7 +62,7 @@ static bool take_replaced(struct reader *reader, struct statement *statement)
     return true;
 }
 
-void reader_read_terms(struct reader *reader, struct statement *statement)
+void reader_read_terms(struct script_reader *reader, struct statement *statement)
 {
     static const char *const terms[] = {
         [STATEMENT_PUBLISH] = "received-by N",
@@ -84,7 +84,7 @@ void reader_read_terms(struct reader *reader, struct statement *statement)
     }
 }
 
-void reader_read_write(struct reader *reader, struct statement *statement)
+void reader_read_write(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     statement->number = 1;
@@ -99,7 +99,7 @@ void reader_read_write(struct reader *reader, struct statement *statement)
     reader_read_terms(reader, statement);
 }
 
-void reader_read_get(struct reader *reader, struct statement *statement)
+void reader_read_get(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token;
 
@@ -115,7 +115,7 @@ void reader_read_get(struct reader *reader, struct statement *statement)
         statement->name = room_copy(token->start, token->length);
 }
 
-void reader_read_values(struct reader *reader, struct statement *statement)
+void reader_read_values(struct script_reader *reader, struct statement *statement)
 {
     size_t capacity = 0;
 

@@ -6,7 +6,7 @@
 #include "cmd/base/allocate.h"
 #include "gossip/base/utf8.h"
 
-static struct script_text need_command(struct reader *reader, const char *what,
+static struct script_text need_command(struct script_reader *reader, const char *what,
                                        struct script_marks *ret_marks)
 {
     const struct token *token = reader_peek(reader);
@@ -20,12 +20,12 @@ static struct script_text need_command(struct reader *reader, const char *what,
     return command;
 }
 
-void reader_read_program(struct reader *reader, struct statement *statement)
+void reader_read_program(struct script_reader *reader, struct statement *statement)
 {
     statement->text = need_command(reader, "a command", NULL).data;
 }
 
-void reader_read_run(struct reader *reader, struct statement *statement)
+void reader_read_run(struct script_reader *reader, struct statement *statement)
 {
     struct script_text command;
 
@@ -35,7 +35,7 @@ void reader_read_run(struct reader *reader, struct statement *statement)
     statement->size = command.size;
 }
 
-void reader_read_output(struct reader *reader, struct statement *statement)
+void reader_read_output(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
     statement->key = need_command(reader, "another node, or a command", NULL).data;

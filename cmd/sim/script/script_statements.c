@@ -43,7 +43,7 @@ static bool is_range(const struct token *token)
     return rest == token->length;
 }
 
-static void add_named(struct reader *reader, const struct token *token)
+static void add_named(struct script_reader *reader, const struct token *token)
 {
     char name[SCRIPT_NAME_MAX + 1];
     unsigned count = token_range(token, 0, name);
@@ -59,7 +59,7 @@ static void add_named(struct reader *reader, const struct token *token)
     }
 }
 
-static void read_nodes(struct reader *reader, struct statement *statement)
+static void read_nodes(struct script_reader *reader, struct statement *statement)
 {
     struct script *script = reader->script;
     const struct token *token = reader_peek(reader);
@@ -91,20 +91,20 @@ static void read_nodes(struct reader *reader, struct statement *statement)
     }
 }
 
-static void read_period(struct reader *reader, struct statement *statement)
+static void read_period(struct script_reader *reader, struct statement *statement)
 {
     statement->time_ms =
         reader_need_time(reader, "the time between exchanges", PERIOD_MIN_MS, PERIOD_MAX_MS);
     reader->script->period_ms = (uint32_t)statement->time_ms;
 }
 
-static void read_absence(struct reader *reader, struct statement *statement)
+static void read_absence(struct script_reader *reader, struct statement *statement)
 {
     statement->time_ms = reader_need_time(reader, "the limit of absence", 1, SCRIPT_TIME_MAX);
 }
 
 /* Only off needs what its row says. */
-static void read_switch(struct reader *reader, struct statement *statement)
+static void read_switch(struct script_reader *reader, struct statement *statement)
 {
     static const char *const words[] = {"on", "off"};
 
@@ -113,19 +113,19 @@ static void read_switch(struct reader *reader, struct statement *statement)
         statement->needs = ABILITY_PROCESSES;
 }
 
-static void read_fanout(struct reader *reader, struct statement *statement)
+static void read_fanout(struct script_reader *reader, struct statement *statement)
 {
     statement->number =
         reader_need_number(reader, "how many nodes to ask in a period", 1, GOSSIP_FANOUT_MAX);
 }
 
-static void read_choice(struct reader *reader, struct statement *statement)
+static void read_choice(struct script_reader *reader, struct statement *statement)
 {
     statement->choice = reader_need_one_of(reader, choice_words, CHOICES,
                                            "random, round-robin, least-recent or most-reliable");
 }
 
-static void read_keep(struct reader *reader, struct statement *statement)
+static void read_keep(struct script_reader *reader, struct statement *statement)
 {
     if (!reader_take_word(reader, "all"))
         statement->keep = reader_need_amount(reader);
@@ -133,7 +133,8 @@ static void read_keep(struct reader *reader, struct statement *statement)
 
 enum quality { LATENCY, JITTER, LOSS, DUPLICATE, REORDER, BANDWIDTH };
 
-static void read_quality(struct reader *reader, enum quality quality, struct script_link *link)
+static void read_quality(struct script_reader *reader, enum quality quality,
+                         struct script_link *link)
 {
     switch (quality) {
     case LATENCY:
@@ -160,7 +161,7 @@ static void read_quality(struct reader *reader, enum quality quality, struct scr
     }
 }
 
-static bool has_arrow(const struct reader *reader)
+static bool has_arrow(const struct script_reader *reader)
 {
     for (const struct token *token = reader_peek(reader); token->kind != TOKEN_END; token++)
         if (token->kind == TOKEN_ARROW || token->kind == TOKEN_ARROWS)
@@ -168,7 +169,7 @@ static bool has_arrow(const struct reader *reader)
     return false;
 }
 
-static void read_link(struct reader *reader, struct statement *statement)
+static void read_link(struct script_reader *reader, struct statement *statement)
 {
     static const char *const words[] = {"latency",   "jitter",  "loss",
                                         "duplicate", "reorder", "bandwidth"};
@@ -201,12 +202,12 @@ static void read_link(struct reader *reader, struct statement *statement)
         statement->needs = ABILITY_QUEUES;
 }
 
-static void read_cut(struct reader *reader, struct statement *statement)
+static void read_cut(struct script_reader *reader, struct statement *statement)
 {
     reader_need_arrow(reader, statement, true);
 }
 
-static void read_heal(struct reader *reader, struct statement *statement)
+static void read_heal(struct script_reader *reader, struct statement *statement)
 {
     statement->nodes = statement->others = script_everybody(reader->script);
     statement->is_all = true;
@@ -214,7 +215,7 @@ static void read_heal(struct reader *reader, struct statement *statement)
         read_cut(reader, statement);
 }
 
-static void read_publish(struct reader *reader, struct statement *statement)
+static void read_publish(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token;
 
@@ -239,7 +240,7 @@ static void read_publish(struct reader *reader, struct statement *statement)
     reader_read_terms(reader, statement);
 }
 
-static void read_load(struct reader *reader, struct statement *statement)
+static void read_load(struct script_reader *reader, struct statement *statement)
 {
     static const struct unit per[] = {{"/s", 1}, {"/m", 1}, {"/h", 1}};
     static const uint64_t per_ms[] = {1000, 60000, 3600000};
@@ -263,7 +264,7 @@ static void read_load(struct reader *reader, struct statement *statement)
 }
 
 /* Reads `random` or `any COUNT | *`. False if the partition names its parts. */
-static bool read_random_partition(struct reader *reader, struct statement *statement)
+static bool read_random_partition(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token = reader_peek(reader);
 
@@ -284,7 +285,7 @@ static bool read_random_partition(struct reader *reader, struct statement *state
     return true;
 }
 
-static void read_partition(struct reader *reader, struct statement *statement)
+static void read_partition(struct script_reader *reader, struct statement *statement)
 {
     struct node_set seen = {0};
     size_t capacity = 0;
@@ -332,7 +333,7 @@ static void read_partition(struct reader *reader, struct statement *statement)
     statement->nodes = seen;
 }
 
-static void read_disk(struct reader *reader, struct statement *statement)
+static void read_disk(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     if (reader_take_word(reader, "ok")) {
@@ -358,7 +359,7 @@ static void read_disk(struct reader *reader, struct statement *statement)
     }
 }
 
-static void read_skew(struct reader *reader, struct statement *statement)
+static void read_skew(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     statement->is_negative = reader_take_sign(reader);
@@ -366,7 +367,7 @@ static void read_skew(struct reader *reader, struct statement *statement)
         reader_need_time(reader, "another node, or how far its clock is off", 0, SCRIPT_TIME_MAX);
 }
 
-static void read_prune(struct reader *reader, struct statement *statement)
+static void read_prune(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     if (reader_peek(reader)->kind == TOKEN_END)
@@ -380,20 +381,20 @@ static void read_prune(struct reader *reader, struct statement *statement)
                       "another node, keep, older-than, or the end of the line");
 }
 
-static void read_by(struct reader *reader, struct statement *statement)
+static void read_by(struct script_reader *reader, struct statement *statement)
 {
     reader_need_word(reader, "by");
     statement->others = node_set_of(reader_need_node(reader));
 }
 
-static void read_renew(struct reader *reader, struct statement *statement)
+static void read_renew(struct script_reader *reader, struct statement *statement)
 {
     read_by(reader, statement);
     statement->nodes = statement->others;
 }
 
 /* Only remove takes several nodes. */
-static void read_order(struct reader *reader, struct statement *statement)
+static void read_order(struct script_reader *reader, struct statement *statement)
 {
     if (statement->kind != STATEMENT_REMOVE)
         statement->nodes = node_set_of(reader_need_node(reader));
@@ -411,7 +412,7 @@ static void read_order(struct reader *reader, struct statement *statement)
         reader_fail(reader, "found the same node before and after by, expected another one");
 }
 
-static void read_drift(struct reader *reader, struct statement *statement)
+static void read_drift(struct script_reader *reader, struct statement *statement)
 {
     static const struct unit units[] = {{"%", 10000}, {"ppm", 1}};
     const struct token *token;
@@ -426,7 +427,7 @@ static void read_drift(struct reader *reader, struct statement *statement)
     statement->drift_ppm = (uint32_t)ppm;
 }
 
-static void read_topology(struct reader *reader, struct statement *statement)
+static void read_topology(struct script_reader *reader, struct statement *statement)
 {
     static const char *const words[] = {"full", "ring", "line", "grid", "tree"};
 
@@ -439,7 +440,7 @@ static void read_topology(struct reader *reader, struct statement *statement)
             reader_need_number(reader, "how many children a node has", 1, SCRIPT_NODES_MAX);
 }
 
-static void read_power_loss(struct reader *reader, struct statement *statement)
+static void read_power_loss(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     statement->damage = DAMAGE_LOST;
@@ -452,7 +453,7 @@ static void read_power_loss(struct reader *reader, struct statement *statement)
                       "another node, torn, shuffled, for, or the end of the line");
 }
 
-static void read_start(struct reader *reader, struct statement *statement)
+static void read_start(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token;
 
@@ -471,7 +472,7 @@ static void read_start(struct reader *reader, struct statement *statement)
         statement->needs = ABILITY_PROGRAMS;
 }
 
-static void read_restore(struct reader *reader, struct statement *statement)
+static void read_restore(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
     statement->is_machine = reader_take_word(reader, "machine");
@@ -479,7 +480,7 @@ static void read_restore(struct reader *reader, struct statement *statement)
         statement->needs = ABILITY_MACHINE;
 }
 
-static void read_clone(struct reader *reader, struct statement *statement)
+static void read_clone(struct script_reader *reader, struct statement *statement)
 {
     statement->nodes = node_set_of(reader_need_node(reader));
     reader_need_word(reader, "as");
@@ -493,7 +494,7 @@ static void read_clone(struct reader *reader, struct statement *statement)
         statement->needs = ABILITY_MANY;
 }
 
-static void read_nat(struct reader *reader, struct statement *statement)
+static void read_nat(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     if (reader_peek(reader)->kind == TOKEN_END)
@@ -503,7 +504,7 @@ static void read_nat(struct reader *reader, struct statement *statement)
             reader, "another node, off, or how long a mapping lasts", 1, SCRIPT_DAY_MS);
 }
 
-static void read_name(struct reader *reader, struct statement *statement)
+static void read_name(struct script_reader *reader, struct statement *statement)
 {
     statement->nodes = node_set_of(reader_need_node(reader));
     if (reader_peek(reader)->kind != TOKEN_ARROW)
@@ -513,7 +514,7 @@ static void read_name(struct reader *reader, struct statement *statement)
     statement->others = reader_need_nodes(reader, NULL);
 }
 
-static void read_writes(struct reader *reader, struct statement *statement)
+static void read_writes(struct script_reader *reader, struct statement *statement)
 {
     bool is_all = reader_take_word(reader, "all");
     struct script_text text;
@@ -529,7 +530,7 @@ static void read_writes(struct reader *reader, struct statement *statement)
         reader_fail(reader, "found rights and a limit, expected only one of them");
 }
 
-static void read_invite(struct reader *reader, struct statement *statement)
+static void read_invite(struct script_reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
     read_by(reader, statement);
@@ -561,7 +562,7 @@ static void read_invite(struct reader *reader, struct statement *statement)
                       "of the line");
 }
 
-static void read_verb(struct reader *reader, struct statement *statement)
+static void read_verb(struct script_reader *reader, struct statement *statement)
 {
     static const char *const verbs[] = {"backup", "restore", "renew"};
 
@@ -659,7 +660,7 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_TIME] = {""},
 };
 
-void reader_read_row(struct reader *reader, const struct script_row *row,
+void reader_read_row(struct script_reader *reader, const struct script_row *row,
                      struct statement *statement)
 {
     statement->traits |= row->traits;
@@ -668,7 +669,7 @@ void reader_read_row(struct reader *reader, const struct script_row *row,
         row->read(reader, statement);
 }
 
-void reader_read_statement(struct reader *reader, struct statement *statement)
+void reader_read_statement(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token = reader_take(reader);
     int kind = token_find_row(token, statement_rows, STATEMENTS);

@@ -15,7 +15,7 @@
 
 enum { TOKEN_SHOWN_MAX = 40 };
 
-void reader_fail(struct reader *reader, const char *format, ...)
+void reader_fail(struct script_reader *reader, const char *format, ...)
 {
     char error[SCRIPT_ERROR_MAX];
     va_list arguments;
@@ -29,7 +29,7 @@ void reader_fail(struct reader *reader, const char *format, ...)
     script_fail(reader->script, reader->line, reader->error, "%s", error);
 }
 
-void reader_refuse(struct reader *reader, const struct token *token, const char *format, ...)
+void reader_refuse(struct script_reader *reader, const struct token *token, const char *format, ...)
 {
     char expected[SCRIPT_ERROR_MAX];
     struct text found = {0};
@@ -50,7 +50,7 @@ void reader_refuse(struct reader *reader, const struct token *token, const char 
     text_clear(&found);
 }
 
-void reader_clear(struct reader *reader)
+void reader_clear(struct script_reader *reader)
 {
     for (size_t i = 0; i < reader->token_count; i++)
         free(reader->tokens[i].string);
@@ -83,7 +83,8 @@ static size_t read_escape(const char *at, const char *end, char *ret_byte)
 }
 
 /* Reads the #, @ or {N} that follows a backslash; returns its length, 0 if it is none of them. */
-static size_t read_mark(struct reader *reader, const char *at, const char *end, struct token *token)
+static size_t read_mark(struct script_reader *reader, const char *at, const char *end,
+                        struct token *token)
 {
     size_t digits = at < end && *at == '{' ? strspn(at + 1, "0123456789") : 0;
     uint32_t most =
@@ -101,7 +102,7 @@ static size_t read_mark(struct reader *reader, const char *at, const char *end, 
 }
 
 /* at is after the opening quote. Returns the place after the closing one; NULL on an error. */
-static const char *read_string(struct reader *reader, const char *at, const char *end,
+static const char *read_string(struct script_reader *reader, const char *at, const char *end,
                                struct token *token)
 {
     token->kind = TOKEN_STRING;
@@ -149,7 +150,7 @@ static bool ends_word(const char *at, const char *end)
 }
 
 /* Reads one token; returns the place after it, NULL on an error. */
-static const char *read_token(struct reader *reader, const char *at, const char *end,
+static const char *read_token(struct script_reader *reader, const char *at, const char *end,
                               struct token *token)
 {
     *token = (struct token){.start = at, .length = 1};
@@ -200,7 +201,7 @@ static bool is_bare_number(const struct token *token)
 }
 
 /* Checks the last token. A unit becomes one token with the number before it: `10 s`. */
-static void finish_token(struct reader *reader)
+static void finish_token(struct script_reader *reader)
 {
     struct token *token = &reader->tokens[reader->token_count - 1];
 
@@ -216,7 +217,7 @@ static void finish_token(struct reader *reader)
 }
 
 /* Parts the line that at begins into tokens, and moves on to the next one. */
-void reader_next_line(struct reader *reader)
+void reader_next_line(struct script_reader *reader)
 {
     const char *at = reader->at;
     const char *end = memchr(at, '\n', (size_t)(reader->end - at));
@@ -263,12 +264,12 @@ void reader_next_line(struct reader *reader)
     reader->tokens[reader->token_count] = (struct token){.kind = TOKEN_END, .start = end};
 }
 
-const struct token *reader_peek(const struct reader *reader)
+const struct token *reader_peek(const struct script_reader *reader)
 {
     return &reader->tokens[reader->next];
 }
 
-const struct token *reader_take(struct reader *reader)
+const struct token *reader_take(struct script_reader *reader)
 {
     const struct token *token = reader_peek(reader);
 
@@ -277,8 +278,8 @@ const struct token *reader_take(struct reader *reader)
     return token;
 }
 
-struct script_text reader_need_text(struct reader *reader, const char *what, const char *example,
-                                    struct script_marks *ret_marks)
+struct script_text reader_need_text(struct script_reader *reader, const char *what,
+                                    const char *example, struct script_marks *ret_marks)
 {
     struct token *token = &reader->tokens[reader->next];
     /* By hand, the shell removes the outer quotes. */
@@ -297,7 +298,7 @@ struct script_text reader_need_text(struct reader *reader, const char *what, con
     return (struct script_text){room_copy(token->string, token->size), token->size};
 }
 
-bool reader_is_at_end(const struct reader *reader)
+bool reader_is_at_end(const struct script_reader *reader)
 {
     return reader_peek(reader)->kind == TOKEN_END || token_is_word(reader_peek(reader), "for");
 }
@@ -316,7 +317,7 @@ bool token_is_exactly(const struct token *token, const char *word)
            memcmp(token->start, word, token->length) == 0;
 }
 
-bool reader_take_word(struct reader *reader, const char *word)
+bool reader_take_word(struct script_reader *reader, const char *word)
 {
     if (!token_is_word(reader_peek(reader), word))
         return false;
@@ -324,13 +325,13 @@ bool reader_take_word(struct reader *reader, const char *word)
     return true;
 }
 
-void reader_need_word(struct reader *reader, const char *word)
+void reader_need_word(struct script_reader *reader, const char *word)
 {
     if (!reader_take_word(reader, word))
         reader_refuse(reader, reader_peek(reader), "%s", word);
 }
 
-unsigned reader_need_one_of(struct reader *reader, const char *const *words, size_t count,
+unsigned reader_need_one_of(struct script_reader *reader, const char *const *words, size_t count,
                             const char *expected)
 {
     const struct token *token = reader_take(reader);

@@ -37,7 +37,7 @@ static bool read_measured(const struct token *token, enum measure measure, uint6
     return !units_read(word, token->length, measure, bare, ret_amount);
 }
 
-uint32_t reader_need_bandwidth(struct reader *reader)
+uint32_t reader_need_bandwidth(struct script_reader *reader)
 {
     const struct token *token = reader_take(reader);
     uint64_t bytes = 0;
@@ -48,7 +48,7 @@ uint32_t reader_need_bandwidth(struct reader *reader)
     return (uint32_t)bytes;
 }
 
-uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t minimum_ms,
+uint64_t reader_need_time(struct script_reader *reader, const char *what, uint64_t minimum_ms,
                           uint64_t maximum_ms)
 {
     const struct token *token = reader_take(reader);
@@ -65,7 +65,7 @@ uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t mini
     return ms;
 }
 
-struct gossip_retention reader_need_amount(struct reader *reader)
+struct gossip_retention reader_need_amount(struct script_reader *reader)
 {
     const struct token *token = reader_take(reader);
     struct gossip_retention rules = {.size = sizeof(rules)};
@@ -84,7 +84,7 @@ struct gossip_retention reader_need_amount(struct reader *reader)
     return rules;
 }
 
-static bool take_prefix(struct reader *reader, char prefix)
+static bool take_prefix(struct script_reader *reader, char prefix)
 {
     struct token *token = &reader->tokens[reader->next];
 
@@ -95,17 +95,17 @@ static bool take_prefix(struct reader *reader, char prefix)
     return true;
 }
 
-bool reader_take_plus(struct reader *reader)
+bool reader_take_plus(struct script_reader *reader)
 {
     return take_prefix(reader, '+');
 }
 
-bool reader_take_sign(struct reader *reader)
+bool reader_take_sign(struct script_reader *reader)
 {
     return !take_prefix(reader, '+') && take_prefix(reader, '-');
 }
 
-void reader_need_until(struct reader *reader, struct statement *statement)
+void reader_need_until(struct script_reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, "for")) {
         statement->is_lasting = true;
@@ -117,7 +117,7 @@ void reader_need_until(struct reader *reader, struct statement *statement)
     statement->until_ms = reader_need_time(reader, "until when", 1, SCRIPT_TIME_MAX);
 }
 
-uint64_t reader_need_number(struct reader *reader, const char *what, uint64_t minimum,
+uint64_t reader_need_number(struct script_reader *reader, const char *what, uint64_t minimum,
                             uint64_t maximum)
 {
     const struct token *token = reader_take(reader);
@@ -131,7 +131,7 @@ uint64_t reader_need_number(struct reader *reader, const char *what, uint64_t mi
     return number;
 }
 
-size_t reader_need_size(struct reader *reader, uint64_t minimum, uint64_t maximum)
+size_t reader_need_size(struct script_reader *reader, uint64_t minimum, uint64_t maximum)
 {
     const struct token *token = reader_take(reader);
     uint64_t size = 0;
@@ -144,7 +144,7 @@ size_t reader_need_size(struct reader *reader, uint64_t minimum, uint64_t maximu
 }
 
 /* 5% or 0.25%, in millionths. */
-uint32_t reader_need_percent(struct reader *reader)
+uint32_t reader_need_percent(struct script_reader *reader)
 {
     const struct token *token = reader_take(reader);
     uint64_t ppm = 0;
@@ -227,7 +227,7 @@ static bool is_name(const struct token *token)
            token_find_word(token, reserved_words, COUNT_OF(reserved_words)) < 0;
 }
 
-bool reader_check_name(struct reader *reader, const struct token *token, const char *what)
+bool reader_check_name(struct script_reader *reader, const struct token *token, const char *what)
 {
     if (is_name(token))
         return true;
@@ -296,7 +296,7 @@ unsigned token_range(const struct token *token, unsigned index, char ret_name[SC
     return (unsigned)(last - first + 1);
 }
 
-bool reader_names_node(const struct reader *reader, const struct token *token)
+bool reader_names_node(const struct script_reader *reader, const struct token *token)
 {
     char name[SCRIPT_NAME_MAX + 1];
 
@@ -305,12 +305,12 @@ bool reader_names_node(const struct reader *reader, const struct token *token)
             token_range(token, 0, name) > 0);
 }
 
-bool reader_take_free_word(struct reader *reader, const char *word)
+bool reader_take_free_word(struct script_reader *reader, const char *word)
 {
     return !reader_names_node(reader, reader_peek(reader)) && reader_take_word(reader, word);
 }
 
-void reader_refuse_node(struct reader *reader, const struct token *token)
+void reader_refuse_node(struct script_reader *reader, const struct token *token)
 {
     const struct script *script = reader->script;
     char names[256];
@@ -323,7 +323,7 @@ void reader_refuse_node(struct reader *reader, const struct token *token)
     reader_refuse(reader, token, "a node: %s%s", names, strlen(names) >= 119 ? "..." : "");
 }
 
-unsigned reader_need_node(struct reader *reader)
+unsigned reader_need_node(struct script_reader *reader)
 {
     const struct token *token = reader_take(reader);
     int node =
@@ -334,7 +334,7 @@ unsigned reader_need_node(struct reader *reader)
     return node < 0 ? 0 : (unsigned)node;
 }
 
-unsigned reader_add_node(struct reader *reader, const struct token *token)
+unsigned reader_add_node(struct script_reader *reader, const struct token *token)
 {
     struct script *script = reader->script;
 
@@ -358,7 +358,7 @@ struct node_set script_everybody(const struct script *script)
     return node_set_below(script->node_count);
 }
 
-void reader_add_nodes(struct reader *reader, struct node_set *nodes)
+void reader_add_nodes(struct script_reader *reader, struct node_set *nodes)
 {
     const struct token *token = reader_peek(reader);
     char name[SCRIPT_NAME_MAX + 1];
@@ -381,7 +381,7 @@ void reader_add_nodes(struct reader *reader, struct node_set *nodes)
 }
 
 /* One or more nodes, or *. */
-struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
+struct node_set reader_need_nodes(struct script_reader *reader, bool *ret_is_all)
 {
     struct node_set nodes = {0};
 
@@ -406,13 +406,13 @@ struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
     return nodes;
 }
 
-void reader_need_subject(struct reader *reader, struct statement *statement)
+void reader_need_subject(struct script_reader *reader, struct statement *statement)
 {
     statement->is_all = false;
     statement->nodes = reader_need_nodes(reader, &statement->is_all);
 }
 
-void reader_assume_all(struct reader *reader, struct statement *statement)
+void reader_assume_all(struct script_reader *reader, struct statement *statement)
 {
     statement->nodes = script_everybody(reader->script);
     statement->is_all = true;
@@ -420,7 +420,7 @@ void reader_assume_all(struct reader *reader, struct statement *statement)
         reader_refuse_node(reader, reader_peek(reader));
 }
 
-void reader_need_choice(struct reader *reader, struct statement *statement)
+void reader_need_choice(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token;
 
@@ -444,7 +444,7 @@ void reader_need_choice(struct reader *reader, struct statement *statement)
 }
 
 /* is_needed is false where the script could also name another node. */
-void reader_need_arrow(struct reader *reader, struct statement *statement, bool is_needed)
+void reader_need_arrow(struct script_reader *reader, struct statement *statement, bool is_needed)
 {
     const struct token *token;
 
@@ -461,8 +461,8 @@ void reader_need_arrow(struct reader *reader, struct statement *statement, bool 
 
 /* Reads an event such as n3:17 or n3'2:17 from text[length]. Its number must be at least
  * minimum. */
-static bool read_dot(const struct reader *reader, const char *text, size_t length, uint64_t minimum,
-                     struct script_dot *ret_dot)
+static bool read_dot(const struct script_reader *reader, const char *text, size_t length,
+                     uint64_t minimum, struct script_dot *ret_dot)
 {
     const char *colon = memchr(text, ':', length);
     const char *mark;
@@ -494,7 +494,7 @@ bool token_looks_like_dot(const struct token *token)
     return token->kind == TOKEN_WORD && memchr(token->start, ':', token->length) != NULL;
 }
 
-struct script_dot reader_need_dot(struct reader *reader)
+struct script_dot reader_need_dot(struct script_reader *reader)
 {
     const struct token *token = reader_take(reader);
     struct script_dot dot = {0};
@@ -505,7 +505,7 @@ struct script_dot reader_need_dot(struct reader *reader)
     return dot;
 }
 
-void reader_need_clock(struct reader *reader, struct statement *statement)
+void reader_need_clock(struct script_reader *reader, struct statement *statement)
 {
     const struct token *token = reader_take(reader);
     const char *at = token->start + 1;

@@ -101,7 +101,7 @@ void world_put_copies_away(struct world *world)
 
 /* Acts as the user of a node that has stopped because of its double. If the node is a clone, puts
  * it away and returns false. If it is the original, puts its clones away. */
-static bool settle_double(struct world_node *node)
+static bool settle_clone(struct world_node *node)
 {
     if (!node->was_stopped)
         return true;
@@ -393,7 +393,7 @@ void world_start(struct world *world, unsigned number)
         world_died(node, "cannot open its store", error, explanation);
         return;
     }
-    if (!settle_double(node)) {
+    if (!settle_clone(node)) {
         world_end_process(node);
         return;
     }

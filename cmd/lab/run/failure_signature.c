@@ -1,4 +1,4 @@
-#include "cmd/lab/run/way.h"
+#include "cmd/lab/run/failure_signature.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 
 enum setting { SETTING_DISK, SETTING_SKEW, SETTING_DRIFT, SETTINGS };
 
-struct way {
+struct failure_signature {
     const struct script *script;
     unsigned line;    /* Of the check; 0: it is not in the script. */
     struct text seen; /* Lines: what the witness must still say. */
@@ -20,7 +20,7 @@ struct way {
     unsigned settings[SCRIPT_NODES_MAX][SETTINGS]; /* The line of each; 0: none. */
 };
 
-bool way_can_wait(const struct statement *statement)
+bool failure_signature_can_wait(const struct statement *statement)
 {
     return statement && statement->kind == STATEMENT_EXPECT && statement->stays_ms == 0 &&
            !statement_has(statement, TRAIT_FINAL);
@@ -32,7 +32,7 @@ bool way_can_wait(const struct statement *statement)
  * too, so the same wrong one must be seen. */
 static bool expects_amount(const struct statement *statement)
 {
-    return way_can_wait(statement) &&
+    return failure_signature_can_wait(statement) &&
            (statement->is_negated || !statement_has(statement, TRAIT_AGREEMENT)) &&
            statement->comparison != COMPARE_AT_MOST;
 }
@@ -77,20 +77,20 @@ static const char *next_line(const char *line)
     return line + (*line == '\n');
 }
 
-static void take_witness(struct way *way, const struct statement *statement,
+static void take_witness(struct failure_signature *signature, const struct statement *statement,
                          const struct check *check)
 {
     const char *line = check->witness.data ? check->witness.data : "";
 
     if (!statement)
-        text_print(&way->seen, "%.8s %.*s\n", check->title, (int)strcspn(line, " ,\n"), line);
+        text_print(&signature->seen, "%.8s %.*s\n", check->title, (int)strcspn(line, " ,\n"), line);
     else if (expects_amount(statement))
-        add_words(way->script, line, true, &way->seen);
+        add_words(signature->script, line, true, &signature->seen);
     else
-        for (text_add(&way->seen, "\n"); *line; line = next_line(line))
+        for (text_add(&signature->seen, "\n"); *line; line = next_line(line))
             if (strncmp(line, "and ", 4) != 0) /* "and 3 more" */
-                add_words(way->script, line, false, &way->seen);
-    if (way->seen.failed)
+                add_words(signature->script, line, false, &signature->seen);
+    if (signature->seen.failed)
         abort(); /* No memory. */
 }
 
@@ -109,27 +109,28 @@ static bool has_lines(const struct text *all, const struct text *some)
 
 /* ---- What was in force. ---- */
 
-static void take_deed(struct way *way, const struct deed *deed, uint64_t ago_ms)
+static void take_deed(struct failure_signature *signature, const struct deed *deed, uint64_t ago_ms)
 {
     static const enum statement_kind kinds[SETTINGS] = {[SETTING_DISK] = STATEMENT_DISK,
                                                         [SETTING_SKEW] = STATEMENT_SKEW,
                                                         [SETTING_DRIFT] = STATEMENT_DRIFT};
-    const struct statement *statement = &way->script->statements[deed->index];
+    const struct statement *statement = &signature->script->statements[deed->index];
 
     if (statement_has(statement, TRAIT_WIRES))
-        wiring_change(way->wiring, deed);
+        wiring_change(signature->wiring, deed);
     if (deed->is_ending || (statement->for_ms > 0 && statement->for_ms <= ago_ms))
         return;
     for (size_t i = 0; i < SETTINGS; i++)
-        for (unsigned node = 0; statement->kind == kinds[i] && node < way->script->node_count;
+        for (unsigned node = 0; statement->kind == kinds[i] && node < signature->script->node_count;
              node++)
             if (node_set_has(&deed->nodes, node))
-                way->settings[node][i] = statement->line;
+                signature->settings[node][i] = statement->line;
 }
 
-static void take_faults(struct way *way, const struct journal *journal, const struct check *check)
+static void take_faults(struct failure_signature *signature, const struct journal *journal,
+                        const struct check *check)
 {
-    way->wiring = wiring_create(way->script);
+    signature->wiring = wiring_create(signature->script);
     for (size_t i = 0; i < journal->entry_count; i++) {
         const struct journal_entry *entry = &journal->entries[i];
         struct deed deed;
@@ -139,74 +140,80 @@ static void take_faults(struct way *way, const struct journal *journal, const st
              entry->time_ms == check->time_ms))
             return;
         if (entry->kind == JOURNAL_STARTED || entry->kind == JOURNAL_RESUMED)
-            way->runs[entry->node] = true;
+            signature->runs[entry->node] = true;
         else if (entry->kind == JOURNAL_ENDED || entry->kind == JOURNAL_PAUSED)
-            way->runs[entry->node] = false;
-        else if (journal_deed(entry, way->script, &deed))
-            take_deed(way, &deed, check->time_ms - entry->time_ms);
+            signature->runs[entry->node] = false;
+        else if (journal_deed(entry, signature->script, &deed))
+            take_deed(signature, &deed, check->time_ms - entry->time_ms);
     }
 }
 
-/* Whether other's link is perfect, or as way has it. A link may be cut only if it was before. */
-static bool keeps_link(const struct way *way, const unsigned *numbers, const struct way *other,
-                       unsigned from, unsigned to)
+/* Whether other's link is perfect, or as signature has it. A link may be cut only if it was before.
+ */
+static bool keeps_link(const struct failure_signature *signature, const unsigned *numbers,
+                       const struct failure_signature *other, unsigned from, unsigned to)
 {
     static const struct script_link perfect;
     const struct script_link *link = wiring_link(other->wiring, from, to);
 
-    if (from == to || !wiring_passes(way->wiring, numbers[from], numbers[to]))
+    if (from == to || !wiring_passes(signature->wiring, numbers[from], numbers[to]))
         return true;
     return wiring_passes(other->wiring, from, to) &&
            (memcmp(link, &perfect, sizeof(perfect)) == 0 ||
-            memcmp(link, wiring_link(way->wiring, numbers[from], numbers[to]), sizeof(perfect)) ==
-                0);
+            memcmp(link, wiring_link(signature->wiring, numbers[from], numbers[to]),
+                   sizeof(perfect)) == 0);
 }
 
-static bool has_no_new_fault(const struct way *way, const struct way *other)
+static bool has_no_new_fault(const struct failure_signature *signature,
+                             const struct failure_signature *other)
 {
-    unsigned numbers[SCRIPT_NODES_MAX] = {0}; /* In way, which may have more clones. */
+    unsigned numbers[SCRIPT_NODES_MAX] = {0}; /* In signature, which may have more clones. */
     unsigned count = other->script->node_count;
 
     for (unsigned i = 0; i < count; i++) {
         const char *name = other->script->nodes[i].name;
 
-        numbers[i] = (unsigned)script_find_node(way->script, name, strlen(name));
-        if (way->runs[numbers[i]] && !other->runs[i])
+        numbers[i] = (unsigned)script_find_node(signature->script, name, strlen(name));
+        if (signature->runs[numbers[i]] && !other->runs[i])
             return false;
         for (size_t j = 0; j < SETTINGS; j++)
-            if (other->settings[i][j] != 0 && other->settings[i][j] != way->settings[numbers[i]][j])
+            if (other->settings[i][j] != 0 &&
+                other->settings[i][j] != signature->settings[numbers[i]][j])
                 return false;
     }
     for (unsigned from = 0; from < count; from++)
         for (unsigned to = 0; to < count; to++)
-            if (!keeps_link(way, numbers, other, from, to))
+            if (!keeps_link(signature, numbers, other, from, to))
                 return false;
     return true;
 }
 
-struct way *way_take(const struct script *script, const struct journal *journal,
-                     const struct check *check)
+struct failure_signature *failure_signature_take(const struct script *script,
+                                                 const struct journal *journal,
+                                                 const struct check *check)
 {
-    struct way *way = room_new(sizeof(*way));
+    struct failure_signature *signature = room_new(sizeof(*signature));
     const struct statement *statement = script_statement_in(script, check->line);
 
-    way->script = script;
-    way->line = check->line;
-    take_witness(way, statement, check);
-    if (way_can_wait(statement))
-        take_faults(way, journal, check);
-    return way;
+    signature->script = script;
+    signature->line = check->line;
+    take_witness(signature, statement, check);
+    if (failure_signature_can_wait(statement))
+        take_faults(signature, journal, check);
+    return signature;
 }
 
-void way_destroy(struct way *way)
+void failure_signature_destroy(struct failure_signature *signature)
 {
-    wiring_destroy(way->wiring);
-    text_clear(&way->seen);
-    free(way);
+    wiring_destroy(signature->wiring);
+    text_clear(&signature->seen);
+    free(signature);
 }
 
-bool way_is_kept(const struct way *way, const struct way *other)
+bool failure_signature_is_kept(const struct failure_signature *signature,
+                               const struct failure_signature *other)
 {
-    return way->line == other->line && has_lines(&way->seen, &other->seen) &&
-           has_lines(&other->seen, &way->seen) && (!way->wiring || has_no_new_fault(way, other));
+    return signature->line == other->line && has_lines(&signature->seen, &other->seen) &&
+           has_lines(&other->seen, &signature->seen) &&
+           (!signature->wiring || has_no_new_fault(signature, other));
 }

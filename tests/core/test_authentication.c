@@ -4,7 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/renewals.h"
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/records_first.h"
 #include "gossip/sync/refuse.h"
@@ -23,7 +23,7 @@ GUARD(lost_secret_is_asked_for_less_and_less)
     assert_int_equal(renewals_take(n1, &renewed->renewal, NULL, &error), GOSSIP_DATAGRAM_ACCEPTED);
     for (unsigned seconds = 0; seconds < 1200; seconds += 2) {
         lose_mail();
-        OK(door_review(n1, peer_of(n1, n2)->number));
+        OK(authentication_review(n1, peer_of(n1, n2)->number));
         assert_true(seconds > 6 || count_sent(n1, n2, MESSAGE_RENEWALS_ASK) == 1);
         asked += seconds >= 600 ? count_sent(n1, n2, MESSAGE_RENEWALS_ASK) : 0;
         pass(n1, 2 * STORY_SECOND_MS);
@@ -143,7 +143,7 @@ GUARD(only_genuine_strangers_are_listed)
 
 static bool tells_secret(struct gossip_node *to)
 {
-    OK(door_tell(n1, peer_of(n1, to)->number, 1));
+    OK(authentication_tell(n1, peer_of(n1, to)->number, 1));
     return last_sent(n1, to, MESSAGE_RENEWALS).data[RENEWAL_SIZE] != 0;
 }
 
@@ -155,7 +155,7 @@ static const struct gossip_cluster *learn_secret(void)
     halt(3);
     give_removal(n2, by_cluster(), n3->identity->key);
     cluster = renew(n2, world_cluster(halted_world), 1);
-    OK(door_tell(n2, peer_of(n2, n1)->number, 1));
+    OK(authentication_tell(n2, peer_of(n2, n1)->number, 1));
     assert_int_equal(carry(n2, n1, MESSAGE_RENEWALS), GOSSIP_DATAGRAM_ACCEPTED);
     return cluster;
 }
@@ -168,9 +168,10 @@ GUARD(secret_is_withheld_until_the_evictions_are_here)
     enum gossip_verdict verdict;
 
     assert_false(tells_secret(n3));
-    assert_true(door_is_current(n1, n1->keyring.items[0]));
+    assert_true(authentication_is_current(n1, n1->keyring.items[0]));
     assert_int_equal(renewals_wanted(n1), 1);
-    OK(door_update(n1, peer_of(n1, n3)->number, n1->keyring.items[0], &elsewhere, cluster->gate));
+    OK(authentication_update(n1, peer_of(n1, n3)->number, n1->keyring.items[0], &elsewhere,
+                             cluster->gate));
     assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), 0);
 
     /* None of these ends that. */
@@ -186,7 +187,7 @@ GUARD(secret_is_withheld_until_the_evictions_are_here)
 
     /* Nor does a peer that has the renewal, and tells no secret. */
     carry(n1, n3, MESSAGE_RENEWALS);
-    OK(door_tell(n3, peer_of(n3, n1)->number, 1));
+    OK(authentication_tell(n3, peer_of(n3, n1)->number, 1));
     carry(n3, n1, MESSAGE_RENEWALS);
     exchange(n1, n3);
     assert_true(entry->is_withheld);
@@ -195,7 +196,7 @@ GUARD(secret_is_withheld_until_the_evictions_are_here)
     exchange(n1, n2);
     assert_true(tells_secret(n2));
     assert_false(tells_secret(n3));
-    assert_false(door_is_current(n1, n1->keyring.items[0]));
+    assert_false(authentication_is_current(n1, n1->keyring.items[0]));
     assert_int_equal(renewals_wanted(n1), 0);
     commit(n1);
     assert_true(keyring_find(&reload(n1)->keyring, &cluster->renewal)->has_secret);
@@ -345,7 +346,7 @@ GUARD(record_that_cannot_be_taken_does_not_withhold_a_secret_for_ever)
     useless = certify(identity_signer(outsider(1)), outsider(2)->key, 0);
     OK(records_add(&n2->records, n2->crypto, useless.bytes, useless.size, &record));
     cluster = renew(n2, world_cluster(halted_world), 1);
-    OK(door_tell(n2, 0, 1));
+    OK(authentication_tell(n2, 0, 1));
     carry(n2, n1, MESSAGE_RENEWALS);
     for (; keyring_find(&n1->keyring, &cluster->renewal)->is_withheld && rounds < 10; rounds++) {
         exchange(n1, n2);
@@ -373,7 +374,7 @@ GUARD(evicted_member_can_check_its_eviction_and_gets_no_secret)
         OK(refuse_tell(n1, peer_of(n1, n2)->number));
         carry(n1, n2, ANY_KIND);
         assert_non_null(n2->standing.end);
-        assert_int_equal(door_newest(n2)->renewal.generation, 0);
+        assert_int_equal(authentication_newest(n2)->renewal.generation, 0);
     }
 }
 
@@ -390,8 +391,8 @@ GUARD(update_leads_to_a_secret_that_may_be_told)
                          GOSSIP_DATAGRAM_ACCEPTED);
     }
     n1->keyring.items[1]->is_withheld = false;
-    OK(door_update(n1, peer_of(n1, n2)->number, n1->keyring.items[0], &elsewhere,
-                   n1->records.hash));
+    OK(authentication_update(n1, peer_of(n1, n2)->number, n1->keyring.items[0], &elsewhere,
+                             n1->records.hash));
     assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), 1);
 }
 

@@ -4,7 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
-#include "gossip/sync/goals.h"
+#include "gossip/sync/catch_up.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 
@@ -18,21 +18,21 @@ GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
     OK(exchange_begin(n1, peer->number));
     carry(n1, n2, MESSAGE_DIGEST);
     put(n2, NULL);
-    mark = goals_mark(n1);
+    mark = catch_up_mark(n1);
     carry(n2, n1, MESSAGE_DIGEST);
-    assert_false(goals_pursue(n1, peer, mark));
+    assert_false(catch_up_pursue(n1, peer, mark));
     assert_true(peer_wants_exchange(peer));
     n1->goals.has_caught_up = false;
     exchange(n1, n2);
-    assert_false(goals_pursue(n1, peer, mark));
+    assert_false(catch_up_pursue(n1, peer, mark));
     assert_false(n1->goals.has_caught_up);
     carry(n2, n1, MESSAGE_PART);
-    assert_true(goals_pursue(n1, peer, mark));
+    assert_true(catch_up_pursue(n1, peer, mark));
     assert_true(n1->goals.has_caught_up);
-    mark = goals_mark(n1);
-    assert_false(goals_pursue(n1, peer, mark));
+    mark = catch_up_mark(n1);
+    assert_false(catch_up_pursue(n1, peer, mark));
     exchange(n1, n2);
-    assert_true(goals_pursue(n1, peer, mark));
+    assert_true(catch_up_pursue(n1, peer, mark));
 }
 
 GUARD(lists_of_a_goal_must_leave_no_hole)
@@ -47,13 +47,13 @@ GUARD(lists_of_a_goal_must_leave_no_hole)
 
         halt(2);
         peer = peer_of(n1, n2);
-        mark = goals_mark(n1);
+        mark = catch_up_mark(n1);
         peer->rings->marks[0] = mark + 1;
         peer->rings->marks[1] = mark + (why != OLDER_ANSWER);
         peer->in_step = false;
-        OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[1]}));
-        OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[0]}));
-        assert_false(goals_pursue(n1, peer, mark));
+        OK(catch_up_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[1]}));
+        OK(catch_up_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[0]}));
+        assert_false(catch_up_pursue(n1, peer, mark));
         peer->boot_id += why == RESTARTED;
         if (why == WITHOUT_END) {
             peer->goal.count = GOSSIP_CONTEXT_ENTRIES_MAX + 1;
@@ -61,9 +61,9 @@ GUARD(lists_of_a_goal_must_leave_no_hole)
             assert_non_null(peer->goal.events);
             peer->goal.events[GOSSIP_CONTEXT_ENTRIES_MAX].seq = 1;
         }
-        OK(goals_note_answer(n1, peer, 1, &rest));
+        OK(catch_up_note_answer(n1, peer, 1, &rest));
         assert_int_equal(peer->goal.is_listed, why == WHOLE);
-        assert_int_equal(goals_pursue(n1, peer, mark), why == WHOLE);
+        assert_int_equal(catch_up_pursue(n1, peer, mark), why == WHOLE);
     }
 }
 
@@ -80,8 +80,8 @@ GUARD(goal_is_reached_over_several_lists)
         put(n2, NULL);
     }
     lose_mail();
-    mark = goals_mark(n1);
-    assert_false(goals_pursue(n1, peer, mark));
+    mark = catch_up_mark(n1);
+    assert_false(catch_up_pursue(n1, peer, mark));
     for (size_t i = 0; i < 4 && !(peer->goal.is_listed && peer->goal.mark == mark); i++) {
         peer_of(n2, n1)->list_place = 0;
         exchange(n1, n2);
@@ -101,11 +101,11 @@ GUARD(broken_list_reaches_no_goal)
     uint64_t mark;
 
     halt(2);
-    mark = goals_mark(n1);
+    mark = catch_up_mark(n1);
     assert_int_equal(answer_with((struct wire_list){.present = true, .entries = {zeros, 3}},
                                  (struct wire_list){0}),
                      GOSSIP_DATAGRAM_MALFORMED);
-    assert_false(goals_pursue(n1, peer_of(n1, n2), mark));
+    assert_false(catch_up_pursue(n1, peer_of(n1, n2), mark));
 }
 
 int main(void)

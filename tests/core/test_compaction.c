@@ -1,10 +1,10 @@
 /*
- * Pruning leaps over puts that replace each other, and loses nothing if it is interrupted. The
- * world is halted (halted.h).
+ * Pruning compactions over puts that replace each other, and loses nothing if it is interrupted.
+ * The world is halted (halted.h).
  */
 #include <stdio.h>
 
-#include "gossip/floors/leap.h"
+#include "gossip/floors/compaction.h"
 #include "gossip/floors/prune.h"
 #include "tests/core/counted_reads.h"
 
@@ -44,9 +44,9 @@ static struct gossip_pruned slice(void)
 {
     struct gossip_pruned pruned = {0};
 
-    if (n1->floor.marks.is_littered && n1->floor.leap == NULL)
+    if (n1->floor.marks.has_leftovers && n1->floor.compaction == NULL)
         OK(floor_sweep(n1)); /* As gossip_run() does. */
-    OK(prune_slice(n1, &rules, PRUNE_LEAPING, n1->wall_ms, &pruned));
+    OK(prune_slice(n1, &rules, PRUNE_COMPACTING, n1->wall_ms, &pruned));
     return pruned;
 }
 
@@ -90,7 +90,7 @@ GUARD(replaced_puts_are_never_kept)
     } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
     assert_in_range(most, PUTS - 2 * KEYS, PUTS - KEYS);
     assert_int_equal(floor_now(), BEFORE + PUTS - KEYS);
-    assert_false(n1->floor.marks.is_littered);
+    assert_false(n1->floor.marks.has_leftovers);
 }
 
 GUARD(restart_after_any_slice_loses_nothing)
@@ -103,22 +103,22 @@ GUARD(restart_after_any_slice_loses_nothing)
             has_more = slice().kept == GOSSIP_KEPT_FOR_NOW;
         reload(n1);
         assert_values_of_floor();
-        while (n1->floor.marks.is_littered)
+        while (n1->floor.marks.has_leftovers)
             OK(floor_sweep(n1));
         assert_values_of_floor();
     }
     assert_false(has_more);
 }
 
-GUARD(leap_lands_only_if_nothing_has_changed)
+GUARD(compaction_finishs_only_if_nothing_has_changed)
 {
     enum { SAME, READER, MEMBER, MORE_EVENTS, MORE_BYTES, AGE, SWEEP, CUT, FOUND, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         begin();
-        while (n1->floor.leap == NULL || n1->floor.leap->stage != LEAP_READY)
+        while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_READY)
             assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
-        assert_true(leap_is_running(n1));
+        assert_true(compaction_is_running(n1));
         rules.keep_from = why == READER ? 3 * KEYS : 0;
         rules.keep_events += why == MORE_EVENTS;
         rules.keep_bytes = why == MORE_BYTES ? 4000 : 0;
@@ -132,28 +132,28 @@ GUARD(leap_lands_only_if_nothing_has_changed)
         if (why == CUT)
             prove_fork(n1, n2, 1);
         assert_int_equal(slice().events > KEYS, why == SAME);
-        assert_null(n1->floor.leap);
+        assert_null(n1->floor.compaction);
     }
 }
 
-GUARD(leap_that_nobody_goes_on_with_may_be_swept)
+GUARD(compaction_that_nobody_goes_on_with_may_be_swept)
 {
     begin();
-    while (!leap_is_running(n1))
+    while (!compaction_is_running(n1))
         assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
     pass(n1, STORY_MINUTE_MS);
-    assert_false(leap_is_running(n1));
+    assert_false(compaction_is_running(n1));
 }
 
-/* A leap can leave a million events to the sweep, and to pass them would be one long turn. */
-GUARD(log_does_not_read_what_a_leap_has_left)
+/* A compaction can leave a million events to the sweep, and to pass them would be one long turn. */
+GUARD(log_does_not_read_what_a_compaction_has_left)
 {
     struct gossip_event event;
 
     begin();
     while (floor_now() < BEFORE + PUTS - KEYS)
         assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
-    assert_true(n1->floor.marks.is_littered);
+    assert_true(n1->floor.marks.has_leftovers);
     count_reads(n1);
     assert_int_equal(gossip_event_after(world_gossip(halted_world, 0), 0, &event), 1);
     assert_int_equal(event.dot.seq, floor_now() + 1);
@@ -174,7 +174,7 @@ GUARD(log_shows_events_behind_a_cut_that_pruning_has_passed)
     confirm_all();
     rules = (struct gossip_retention){.keep_events = 1};
     assert_true(slice().events > 0);
-    assert_true(n1->floor.marks.is_littered);
+    assert_true(n1->floor.marks.has_leftovers);
     assert_int_equal(gossip_event_after(world_gossip(halted_world, 0), 0, &event), 1);
     assert_true(event.contested);
     assert_true(event.delivery < n1->floor.marks.passed);
@@ -185,9 +185,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GUARD_TEST(replaced_puts_are_never_kept),
         GUARD_TEST(restart_after_any_slice_loses_nothing),
-        GUARD_TEST(leap_lands_only_if_nothing_has_changed),
-        GUARD_TEST(leap_that_nobody_goes_on_with_may_be_swept),
-        GUARD_TEST(log_does_not_read_what_a_leap_has_left),
+        GUARD_TEST(compaction_finishs_only_if_nothing_has_changed),
+        GUARD_TEST(compaction_that_nobody_goes_on_with_may_be_swept),
+        GUARD_TEST(log_does_not_read_what_a_compaction_has_left),
         GUARD_TEST(log_shows_events_behind_a_cut_that_pruning_has_passed),
     };
 

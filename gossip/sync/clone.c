@@ -1,4 +1,4 @@
-#include "gossip/sync/double.h"
+#include "gossip/sync/clone.h"
 
 #include "gossip/publish/epoch.h"
 #include "gossip/sync/addresses.h"
@@ -6,15 +6,15 @@
 #include "gossip/sync/greet.h"
 
 enum {
-    /* For this long after its start, a node ignores the first hello of a double (a process with our
-     * key). The double may be the one in use and run 0.1.0, which would stop at any welcome from
+    /* For this long after its start, a node ignores the first hello of a clone (a process with our
+     * key). The clone may be the one in use and run 0.1.0, which would stop at any welcome from
      * us. */
     YOUNG_PERIODS = 5,
     /* A copy that has run for this long counts as in use, even if it has written nothing. */
     SETTLED_MS = 600000,
-    /* A double that was silent for longer than this counts as a new one. */
+    /* A clone that was silent for longer than this counts as a new one. */
     FORGOTTEN_MS = 600000,
-    /* A copy answers this many hellos of its double only with hellos of its own. */
+    /* A copy answers this many hellos of its clone only with hellos of its own. */
     HELLOS_UNANSWERED = 3,
 };
 
@@ -55,60 +55,59 @@ static uint64_t make_claim(const struct gossip_node *node)
 
 static void meet(struct gossip_node *node, uint64_t boot_id)
 {
-    struct doubling *doubling = &node->doubling;
+    struct clone *clone = &node->clone;
 
-    if (!doubling->is_met || doubling->boot_id != boot_id ||
-        node->now_ms - doubling->heard_ms > FORGOTTEN_MS)
-        *doubling =
-            (struct doubling){.is_met = true, .boot_id = boot_id, .claim = make_claim(node)};
-    doubling->heard_ms = node->now_ms;
+    if (!clone->is_met || clone->boot_id != boot_id ||
+        node->now_ms - clone->heard_ms > FORGOTTEN_MS)
+        *clone = (struct clone){.is_met = true, .boot_id = boot_id, .claim = make_claim(node)};
+    clone->heard_ms = node->now_ms;
 }
 
 static bool may_answer(const struct gossip_node *node)
 {
     unsigned unanswered = standing_of(node) == STANDS_AS_COPY ? HELLOS_UNANSWERED : is_young(node);
 
-    return node->doubling.hellos > unanswered;
+    return node->clone.hellos > unanswered;
 }
 
-int double_hello(struct gossip_node *node, const struct gossip_address *address,
-                 const struct wire_hello *hello)
+int clone_hello(struct gossip_node *node, const struct gossip_address *address,
+                const struct wire_hello *hello)
 {
     int error;
 
     meet(node, hello->boot_id);
-    node->doubling.hellos++;
+    node->clone.hellos++;
     if (!may_answer(node))
         return addresses_try_unknown(node, address, true);
-    error = greet_answer_double(node, address, hello, node->doubling.claim);
+    error = greet_answer_clone(node, address, hello, node->clone.claim);
     return error < 0 ? error : addresses_try_unknown(node, address, false);
 }
 
-/* Whether the double goes on and this node stops. */
+/* Whether the clone goes on and this node stops. */
 static bool is_outdone(const struct gossip_node *node, const struct wire_hello *welcome)
 {
     if (welcome->counter != 0)
-        return welcome->counter > node->doubling.claim;
+        return welcome->counter > node->clone.claim;
     /* Version 0.1.0 makes no claim. If it counts more boots than we do, it started later, from a
      * copy of our files. */
     return standing_of(node) != STANDS_IN_USE ||
            (is_young(node) && welcome->boot_count <= node->boot.count);
 }
 
-int double_welcome(struct gossip_node *node, const struct gossip_address *address,
-                   const struct wire_hello *welcome)
+int clone_welcome(struct gossip_node *node, const struct gossip_address *address,
+                  const struct wire_hello *welcome)
 {
     meet(node, welcome->boot_id);
     if (is_outdone(node, welcome))
         return epoch_yield(node, address);
-    node->doubling.is_settled = true; /* The double stops when it hears our claim. */
+    node->clone.is_settled = true; /* The clone stops when it hears our claim. */
     return GOSSIP_OK;
 }
 
-bool double_is_open(const struct gossip_node *node)
+bool clone_is_open(const struct gossip_node *node)
 {
-    const struct doubling *doubling = &node->doubling;
+    const struct clone *clone = &node->clone;
 
-    return doubling->is_met && !doubling->is_settled &&
-           node->now_ms - doubling->heard_ms < node_periods(node, YOUNG_PERIODS);
+    return clone->is_met && !clone->is_settled &&
+           node->now_ms - clone->heard_ms < node_periods(node, YOUNG_PERIODS);
 }

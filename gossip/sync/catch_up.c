@@ -1,4 +1,4 @@
-#include "gossip/sync/goals.h"
+#include "gossip/sync/catch_up.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@ static void want_exchange(struct gossip_node *node, struct peer *peer)
     peer_want_exchange(&node->peers, peer);
 }
 
-uint64_t goals_mark(struct gossip_node *node)
+uint64_t catch_up_mark(struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
         if (!peer_has_open_exchange(node->peers.items[i]))
@@ -23,7 +23,7 @@ uint64_t goals_mark(struct gossip_node *node)
     return 1 + ++node->lasting.marks;
 }
 
-void goals_note_in_step(struct gossip_node *node)
+void catch_up_note_in_step(struct gossip_node *node)
 {
     node->goals.has_caught_up = true;
     budget_note_caught_up(node);
@@ -38,7 +38,7 @@ static void reach(struct gossip_node *node, struct goal *goal, uint64_t mark)
 }
 
 /* A peer that has started again may have lost what it had shown. */
-void goals_review(struct gossip_node *node, struct peer *peer)
+void catch_up_review(struct gossip_node *node, struct peer *peer)
 {
     struct goal *goal = &peer->goal;
 
@@ -67,16 +67,16 @@ static bool needs_exchange(const struct gossip_node *node, const struct peer *pe
            node->now_ms - peer->asked_ms >= node->options.period_ms;
 }
 
-bool goals_pursue(struct gossip_node *node, struct peer *peer, uint64_t mark)
+bool catch_up_pursue(struct gossip_node *node, struct peer *peer, uint64_t mark)
 {
     node->goals.are_wanted = true;
-    goals_review(node, peer);
+    catch_up_review(node, peer);
     if (needs_exchange(node, peer, mark))
         want_exchange(node, peer);
     return peer->goal.reached >= mark;
 }
 
-void goals_ask_again(struct gossip_node *node, struct peer *peer)
+void catch_up_ask_again(struct gossip_node *node, struct peer *peer)
 {
     if (peer->goal.answered == 0)
         return;
@@ -84,7 +84,7 @@ void goals_ask_again(struct gossip_node *node, struct peer *peer)
     want_exchange(node, peer);
 }
 
-void goals_ask(const struct gossip_node *node, struct peer *peer, struct opening *opening)
+void catch_up_ask(const struct gossip_node *node, struct peer *peer, struct opening *opening)
 {
     struct goal *goal = &peer->goal;
 
@@ -128,15 +128,15 @@ static bool extends_goal(const struct goal *goal, const struct wire_list *author
     return authors->last == NULL || memcmp(authors->last, goal->listed, GOSSIP_ID_SIZE) > 0;
 }
 
-int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
-                      const struct wire_list *authors)
+int catch_up_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
+                         const struct wire_list *authors)
 {
     struct goal *goal = &peer->goal;
     uint64_t mark = peer->rings->marks[place];
     int error;
 
     goal->answered = most(goal->answered, mark);
-    goals_review(node, peer);
+    catch_up_review(node, peer);
     if (goal->reached >= mark || goal->mark > mark)
         return GOSSIP_OK;
     if (peer->in_step) {
@@ -159,11 +159,11 @@ int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
         memcpy(goal->listed, authors->last, GOSSIP_ID_SIZE);
     if (!goal->is_listed && node->goals.are_wanted)
         want_exchange(node, peer);
-    goals_review(node, peer);
+    catch_up_review(node, peer);
     return GOSSIP_OK;
 }
 
-void goals_clear(struct gossip_node *node)
+void catch_up_clear(struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.count; i++)
         free(node->peers.items[i]->goal.events);

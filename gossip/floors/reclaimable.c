@@ -1,4 +1,4 @@
-#include "gossip/floors/spent.h"
+#include "gossip/floors/reclaimable.h"
 
 #include <string.h>
 
@@ -12,7 +12,8 @@ enum {
     WEIGHT_AT_ONCE = 512 << 10,
 };
 
-bool spent_is_abandoned(const struct gossip_node *node, const struct author *author, uint64_t seq)
+bool reclaimable_is_abandoned(const struct gossip_node *node, const struct author *author,
+                              uint64_t seq)
 {
     uint32_t peer;
 
@@ -23,17 +24,17 @@ bool spent_is_abandoned(const struct gossip_node *node, const struct author *aut
            (peer != NO_PEER && node->peers.items[peer]->has_left);
 }
 
-uint64_t spent_revision(const struct gossip_node *node)
+uint64_t reclaimable_revision(const struct gossip_node *node)
 {
     return node->records.count + node->lasting.departures;
 }
 
-uint64_t spent_count_abandoned(const struct gossip_node *node)
+uint64_t reclaimable_count_abandoned(const struct gossip_node *node)
 {
     uint64_t count = 0;
 
     for (const struct author *author = node->authors.cut; author != NULL; author = author->next_cut)
-        count += spent_is_abandoned(node, author, author->stored.cut);
+        count += reclaimable_is_abandoned(node, author, author->stored.cut);
     return count;
 }
 
@@ -50,9 +51,9 @@ static bool is_copied(const struct author *author)
 
 /* Once the floor is past the cut, the owner can no longer verify another branch that turns up late.
  * So having copies lets an event go only if the floor is past the cut anyway. */
-bool spent_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq)
+bool reclaimable_may_pass(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
-    return spent_is_abandoned(node, author, seq) ||
+    return reclaimable_is_abandoned(node, author, seq) ||
            (author_is_contested(author, author->stored.floor) && is_copied(author));
 }
 
@@ -68,7 +69,7 @@ static int find_copies(struct gossip_node *node, struct author *author)
     return error;
 }
 
-void spent_forget_copies(struct gossip_node *node)
+void reclaimable_forget_copies(struct gossip_node *node)
 {
     for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
         issued_clear(&author->copied.issued);
@@ -76,12 +77,11 @@ void spent_forget_copies(struct gossip_node *node)
     }
 }
 
-int spent_is_kept_in_vain(struct gossip_node *node, struct author *author,
-                          const struct excerpt *kept)
+int reclaimable_is_kept(struct gossip_node *node, struct author *author, const struct excerpt *kept)
 {
     int error;
 
-    if (spent_is_abandoned(node, author, kept->seq))
+    if (reclaimable_is_abandoned(node, author, kept->seq))
         return 1;
     error = find_copies(node, author);
     return error < 0
@@ -89,7 +89,7 @@ int spent_is_kept_in_vain(struct gossip_node *node, struct author *author,
                : issued_has(&author->copied.issued, issued_original(&kept->frame, kept->hash));
 }
 
-void spent_note_copy(struct gossip_node *node, const uint8_t *original)
+void reclaimable_note_copy(struct gossip_node *node, const uint8_t *original)
 {
     for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
         if (memcmp(author->copied.awaited, original, LISTED_HASH_SIZE) == 0)
@@ -110,7 +110,7 @@ static struct author *find_due(const struct gossip_node *node)
     return NULL;
 }
 
-bool spent_has_work(const struct gossip_node *node)
+bool reclaimable_has_work(const struct gossip_node *node)
 {
     return find_due(node) != NULL;
 }
@@ -164,11 +164,11 @@ static int search_branch(struct gossip_node *node, struct author *author)
             author->copied = search.copied;
     }
     if (author->copied.awaits || is_copied(author))
-        spent_forget_copies(node);
+        reclaimable_forget_copies(node);
     return error;
 }
 
-int spent_work(struct gossip_node *node)
+int reclaimable_work(struct gossip_node *node)
 {
     struct author *author = find_due(node);
 

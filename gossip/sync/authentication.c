@@ -3,7 +3,7 @@
  * it matter whether a key is current: a stranger gets in with the current secret and a certificate
  * of a current key, and a known member with any.
  */
-#include "gossip/sync/door.h"
+#include "gossip/sync/authentication.h"
 
 #include <string.h>
 
@@ -19,9 +19,10 @@
 
 enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE, ASK_PAUSE_MAX_MS = 120000 };
 
-enum gossip_verdict door_open(struct gossip_node *node, enum datagram_kind kind,
-                              const struct gossip_datagram *datagram, struct greeting *ret_greeting,
-                              const struct keyring_entry **ret_entry)
+enum gossip_verdict authentication_open(struct gossip_node *node, enum datagram_kind kind,
+                                        const struct gossip_datagram *datagram,
+                                        struct greeting *ret_greeting,
+                                        const struct keyring_entry **ret_entry)
 {
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_FOREIGN;
 
@@ -44,7 +45,7 @@ static const struct keyring_entry *with_secret(const struct keyring *keyring, si
     }
 }
 
-const struct keyring_entry *door_newest(const struct gossip_node *node)
+const struct keyring_entry *authentication_newest(const struct gossip_node *node)
 {
     return with_secret(&node->keyring, 0);
 }
@@ -63,7 +64,7 @@ static const struct keyring_entry *newest_released(const struct gossip_node *nod
 
 /* We withhold a new secret until we have the evictions that came before it (records_first.h).
  * Members cannot get it from us meanwhile, so we go on accepting the previous one. */
-bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry)
+bool authentication_is_current(const struct gossip_node *node, const struct keyring_entry *entry)
 {
     const struct keyring_entry *newest = newest_released(node);
 
@@ -72,7 +73,7 @@ bool door_is_current(const struct gossip_node *node, const struct keyring_entry 
 
 /* A node that does not answer may know only an older secret, or that of a renewal that has raced
  * with ours. Nearly all nodes have the oldest one, so its turn comes as often as the newest's. */
-const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned tries)
+const struct keyring_entry *authentication_choose(const struct gossip_node *node, unsigned tries)
 {
     const struct keyring *keyring = &node->keyring;
     size_t count = 0;
@@ -86,8 +87,9 @@ const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned
                                                  : 1 + tries / 3 % (count - 2));
 }
 
-const struct keyring_entry *door_show(const struct gossip_node *node,
-                                      const struct keyring_entry *entry, struct wire_hello *message)
+const struct keyring_entry *authentication_show(const struct gossip_node *node,
+                                                const struct keyring_entry *entry,
+                                                struct wire_hello *message)
 {
     const struct gossip_identity *identity = node->identity;
     const struct signed_record *record;
@@ -187,14 +189,13 @@ static enum gossip_verdict refuse(struct gossip_node *node, const struct certifi
     return GOSSIP_DATAGRAM_REFUSED;
 }
 
-enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_entry *entry,
-                               const struct certificate *certificate,
-                               const struct wire_hello *message,
-                               const struct gossip_address *address, uint32_t *ret_peer,
-                               int *ret_error)
+enum gossip_verdict
+authentication_admit(struct gossip_node *node, const struct keyring_entry *entry,
+                     const struct certificate *certificate, const struct wire_hello *message,
+                     const struct gossip_address *address, uint32_t *ret_peer, int *ret_error)
 {
     uint32_t known = peers_find_key(&node->peers, certificate->key);
-    bool is_current = door_is_current(node, entry);
+    bool is_current = authentication_is_current(node, entry);
     enum gossip_verdict verdict;
 
     *ret_peer = known;
@@ -262,8 +263,9 @@ static int send_update(struct gossip_node *node, uint32_t peer, const struct key
     return batch_send(&node->batch, address, data, sizeof(data));
 }
 
-int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
-                const struct gossip_address *address, const uint8_t *nonce)
+int authentication_update(struct gossip_node *node, uint32_t peer,
+                          const struct keyring_entry *entry, const struct gossip_address *address,
+                          const uint8_t *nonce)
 {
     const struct keyring_entry *next = find_next(node, entry);
 
@@ -274,8 +276,9 @@ int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_en
 /* The hello of the evicted node does not show which renewals it has already. So we send a random
  * one, and answer one hello in four with a normal welcome. The node says hello again after each
  * renewal that it takes. */
-int door_update_former(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
-                       const struct gossip_address *address, const uint8_t *nonce)
+int authentication_update_former(struct gossip_node *node, uint32_t peer,
+                                 const struct keyring_entry *entry,
+                                 const struct gossip_address *address, const uint8_t *nonce)
 {
     const struct keyring_entry *next = keyring_find(&node->keyring, &node->identity->renewal);
 
@@ -302,9 +305,10 @@ static bool may_update(const struct gossip_node *node, const struct renewal *ren
            takes_part(node, peers_find_key(&node->peers, sender));
 }
 
-enum gossip_verdict door_receive_update(struct gossip_node *node,
-                                        const struct gossip_datagram *datagram,
-                                        const struct keyring_entry **ret_entry, int *ret_error)
+enum gossip_verdict authentication_receive_update(struct gossip_node *node,
+                                                  const struct gossip_datagram *datagram,
+                                                  const struct keyring_entry **ret_entry,
+                                                  int *ret_error)
 {
     struct update_header header = update_header_read(datagram->data);
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_FORGED;
@@ -326,13 +330,13 @@ enum gossip_verdict door_receive_update(struct gossip_node *node,
         return verdict;
     *ret_entry = keyring_find(&node->keyring, &renewal);
     if (!(*ret_entry)->has_secret)
-        *ret_entry = door_newest(node);
+        *ret_entry = authentication_newest(node);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
 /* ---- Between members that talk. ---- */
 
-int door_review(struct gossip_node *node, uint32_t number)
+int authentication_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
     uint32_t wanted = renewals_wanted(node);
@@ -357,7 +361,7 @@ int door_review(struct gossip_node *node, uint32_t number)
     return node_send(node, number, MESSAGE_RENEWALS_ASK, message, sizeof(message));
 }
 
-int door_tell(struct gossip_node *node, uint32_t peer, uint32_t generation)
+int authentication_tell(struct gossip_node *node, uint32_t peer, uint32_t generation)
 {
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
     struct writer message = {bytes, sizeof(bytes), 0, false};
@@ -380,19 +384,19 @@ int door_tell(struct gossip_node *node, uint32_t peer, uint32_t generation)
     return error;
 }
 
-enum gossip_verdict door_answer(struct gossip_node *node, uint32_t peer, struct reader message,
-                                int *ret_error)
+enum gossip_verdict authentication_answer(struct gossip_node *node, uint32_t peer,
+                                          struct reader message, int *ret_error)
 {
     uint64_t generation = read_fixed(&message, 4);
 
     if (message.failed || message.offset != message.size || generation == 0)
         return GOSSIP_DATAGRAM_MALFORMED;
-    *ret_error = door_tell(node, peer, (uint32_t)generation);
+    *ret_error = authentication_tell(node, peer, (uint32_t)generation);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-enum gossip_verdict door_receive(struct gossip_node *node, uint32_t peer, struct reader message,
-                                 int *ret_error)
+enum gossip_verdict authentication_receive(struct gossip_node *node, uint32_t peer,
+                                           struct reader message, int *ret_error)
 {
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
 

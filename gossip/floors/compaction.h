@@ -1,0 +1,79 @@
+/*
+ * Raises the floor over many events at once, if most of them are puts that replace each other.
+ *
+ * After each commit, the kept events must be the values as of the floor. So slices (raise.h) have
+ * to keep each put, although a later slice removes it again. A compaction leaves the floor where it
+ * is, and gathers the values as of its target on the spare side of the table, in many small
+ * commits. The last commit raises the floor and switches sides, and floor_sweep() removes the rest.
+ * A compaction that is interrupted has changed nothing, and is swept away too.
+ *
+ * Errors as in floor_store.h.
+ */
+#ifndef GOSSIP_COMPACTION_H
+#define GOSSIP_COMPACTION_H
+
+#include "gossip/floors/floor_store.h"
+
+enum compaction_stage {
+    COMPACTION_PLANNING,  /* prune.c adds the events that may go. */
+    COMPACTION_COPYING,   /* The kept events that stay are copied to the spare side. */
+    COMPACTION_GATHERING, /* The puts that are values at the target follow. */
+    COMPACTION_READY,
+};
+
+enum { COMPACTION_KEY_BITS = 1 << 19 };
+
+struct compaction {
+    enum compaction_stage stage;
+    struct floor_marks marks; /* These three are as at its beginning, and must stay so. */
+    uint64_t sweeps;
+    uint64_t cuts;
+    uint64_t keep_ms; /* The rule of age that its events have passed. */
+    uint64_t idle_ms; /* If no slice comes until then, its leftovers may be swept. */
+
+    struct gossip_vclock target; /* The new floor. */
+    size_t authors;              /* How many floors rise. */
+    uint64_t last;               /* The delivery number of its last event. */
+    uint64_t events;
+    uint64_t bytes;
+    uint64_t puts;
+    uint64_t values; /* About how many of the puts stay: the bits that are set in keys. */
+    uint8_t keys[COMPACTION_KEY_BITS / 8];
+
+    struct place copied; /* The last kept event that was looked at. */
+    uint64_t copied_bytes;
+    uint64_t gathered; /* The delivery number of the last event that was looked at. */
+    uint64_t kept;     /* These two are the marks of the spare side. */
+    uint64_t sum;
+};
+
+/* Makes node->floor.compaction. The store must have a floor, and nothing to sweep. */
+int compaction_begin(struct gossip_node *node, uint64_t keep_ms);
+
+/* Ends the compaction, if there is one. Slices then prune its events, before another compaction may
+ * begin. */
+void compaction_end(struct gossip_node *node);
+
+/* Whether the compaction can go on, because nothing else has changed the floor or the cuts. Call it
+ * before each slice. */
+bool compaction_go_on(struct gossip_node *node, uint64_t keep_ms);
+
+/* Whether a compaction is using the spare side. A sweep would end it. */
+bool compaction_is_running(const struct gossip_node *node);
+
+/* Adds the next event, which takes so much room. Returns 1, or 0 if the compaction must end before
+ * it. */
+int compaction_add(struct gossip_node *node, const struct gossip_event_record *event,
+                   const struct frame *frame, uint64_t room);
+
+/* Ends the planning. Returns whether the compaction writes less than slices of so many values
+ * would. */
+bool compaction_close(struct compaction *compaction, size_t values_max);
+
+/* Each of these saves a slice in its stage. events are the next ones after compaction->gathered.
+ * key_index_prepare() must have succeeded. NOT_FOUND: leave these events to slices. */
+int compaction_copy(struct gossip_node *node, size_t values_max);
+int compaction_gather(struct gossip_node *node, const struct batch *events, size_t values_max);
+int compaction_finish(struct gossip_node *node, bool is_forced);
+
+#endif
