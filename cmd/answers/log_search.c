@@ -23,7 +23,7 @@ struct log_search {
     enum gossip_log_kind kind;
     struct log_filter filter;
     struct gossip_vclock ends;
-    struct newest *newest; /* Searches from the end; NULL if done or not used. */
+    struct log_tail *newest; /* Searches from the end; NULL if done or not used. */
     /* For a prefix, the index is searched in turns with newest, and the faster one wins. Once it
      * has found all, it takes the place of newest. NULL if done or not used. */
     struct key_log *keyed;
@@ -63,13 +63,13 @@ static int open_newest(struct log_search *search)
         error = key_log_open(search->gossip, filter->prefix, KEYED_MAX, &search->keyed);
     if (error < 0)
         return error;
-    return newest_open(
-        search->gossip, search->kind,
-        &(struct newest_bounds){.ends = &search->ends,
-                                .starts = filter->apart.dot.seq != 0 ? &filter->apart.clock : NULL,
-                                .since_ms = filter->since_ms,
-                                .after = filter->after.dot},
-        &search->newest);
+    return log_tail_open(search->gossip, search->kind,
+                         &(struct log_tail_bounds){
+                             .ends = &search->ends,
+                             .starts = filter->apart.dot.seq != 0 ? &filter->apart.clock : NULL,
+                             .since_ms = filter->since_ms,
+                             .after = filter->after.dot},
+                         &search->newest);
 }
 
 int log_search_open(struct gossip *gossip, enum gossip_log_kind kind, struct log_filter *filter,
@@ -98,7 +98,7 @@ void log_search_close(struct log_search *search)
 {
     if (!search)
         return;
-    newest_close(search->newest);
+    log_tail_close(search->newest);
     key_log_close(search->keyed);
     if (search->log)
         gossip_log_close(search->log);
@@ -134,7 +134,7 @@ static int look_in_index(struct log_search *search)
     if (state == KEY_LOG_GIVEN_UP)
         close_keyed(search);
     if (state == KEY_LOG_FOUND) {
-        newest_close(search->newest);
+        log_tail_close(search->newest);
         search->newest = NULL;
         log_found_clear(&search->found);
     }
@@ -143,7 +143,7 @@ static int look_in_index(struct log_search *search)
 
 static int step_back(struct log_search *search, struct gossip_event *ret_event)
 {
-    return search->newest ? newest_next(search->newest, ret_event)
+    return search->newest ? log_tail_next(search->newest, ret_event)
                           : key_log_next(search->keyed, ret_event);
 }
 
@@ -159,7 +159,7 @@ static int look_back(struct log_search *search)
         if (result < 0)
             return result;
         if (result == 0) {
-            newest_close(search->newest);
+            log_tail_close(search->newest);
             search->newest = NULL;
             close_keyed(search);
             if (search->limit > 0 || search->found.count < most)

@@ -631,7 +631,7 @@ static int run_gossip(struct gossip_server *server, bool is_last)
     int error = gossip_run(server->gossip);
 
     if (error == GOSSIP_OK && is_last) {
-        publications_stop(server->gossip);
+        queue_stop(server->gossip);
         unconfirmed_settle(server->gossip, true);
     }
     if (error == GOSSIP_OK)

@@ -40,7 +40,7 @@ static int accept_once(struct floor_import *import)
     if (import->is_unsound)
         return GOSSIP_ERR_NOT_FOUND;
     import->is_accepted = true;
-    return intake_accept(import->gossip, import->take);
+    return floor_install_accept(import->gossip, import->take);
 }
 
 int floor_import_block(struct floor_import *import, const struct archive_block *block)
@@ -53,7 +53,7 @@ int floor_import_block(struct floor_import *import, const struct archive_block *
     if (!import->is_needed || !node_keeps_events(import->gossip->node))
         return GOSSIP_OK;
     error = accept_once(import);
-    return error < 0 ? error : intake_kept(import->gossip, import->take, &block->item);
+    return error < 0 ? error : floor_install_kept(import->gossip, import->take, &block->item);
 }
 
 static int count_one(void *context, const struct place *place)
@@ -91,7 +91,7 @@ static int complete(struct floor_import *import)
     int error = accept_once(import);
 
     if (error >= 0)
-        error = intake_save(import->gossip, import->take);
+        error = floor_install_save(import->gossip, import->take);
     if (error >= 0 && node_keeps_events(import->gossip->node))
         error = count_dropped(import);
     if (error < 0)
@@ -106,7 +106,7 @@ static int complete(struct floor_import *import)
     /* The floor would drop own events, which only a running node can write again. */
     if (import->gossip->node->reissue.has_diverged)
         return GOSSIP_ERR_EXISTS;
-    error = intake_save(import->gossip, import->take);
+    error = floor_install_save(import->gossip, import->take);
     if (error >= 0)
         import->told.skipped = import->take->skipped;
     return error;
@@ -123,7 +123,7 @@ int floor_import_end(struct floor_import *import, int error)
     if (error >= 0 && import->is_needed)
         error = complete(import);
     if (import->is_accepted)
-        error = intake_close(gossip, import->take, error);
+        error = floor_install_close(gossip, import->take, error);
     else
         take_destroy(gossip->node, import->take);
     import->take = NULL;

@@ -6,7 +6,7 @@
 #define GOSSIP_ARCHIVE_FLOOR_H
 
 #include "gossip/format/archive.h"
-#include "gossip/library/intake.h"
+#include "gossip/library/floor_install.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { ARCHIVE_FLOOR_LEAST = offsetof(struct gossip_archive_floor, dropped) + sizeof(uint64_t) };

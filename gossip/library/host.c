@@ -4,8 +4,8 @@
 
 #include "gossip/history/coverage.h"
 #include "gossip/history/departure.h"
-#include "gossip/library/expiry.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/admin/member_expiry.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/former.h"
 #include "gossip/members/members.h"
@@ -26,7 +26,7 @@ const char *host_notice_text(const struct gossip *gossip)
 
 void host_serve(struct gossip *gossip, unsigned share)
 {
-    gossip->asker = share > 0 ? ASKER_SERVER : ASKER_PROGRAM;
+    gossip->requester = share > 0 ? REQUESTER_SERVER : REQUESTER_PROGRAM;
     gossip->share = share;
 }
 
@@ -49,7 +49,7 @@ const char *host_store_explanation(const struct gossip *gossip)
 
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
 {
-    return publication_pop_result(gossip, ASKER_SERVER, ret_result);
+    return queue_pop_result(gossip, REQUESTER_SERVER, ret_result);
 }
 
 void host_hurry_receipts(struct gossip *gossip)
@@ -92,7 +92,7 @@ const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t d
 
 bool host_hears_most(const struct gossip *gossip)
 {
-    return expiry_hears_most(gossip->node);
+    return member_expiry_hears_most(gossip->node);
 }
 
 void host_lend_key(struct gossip *gossip, struct gossip_cluster *(*read)(void *context),
@@ -182,17 +182,17 @@ const struct event_notes *host_reader_notes(const struct gossip_reader *reader)
 
 int host_reader_pass_until(struct gossip_reader *reader, uint64_t delivery)
 {
-    return progress_pass_until(&reader->progress, reader->gossip, delivery);
+    return cursor_pass_until(&reader->cursor, reader->gossip, delivery);
 }
 
-int host_reader_pass_floor(struct gossip_reader *reader, progress_report *report, void *context)
+int host_reader_pass_floor(struct gossip_reader *reader, misfit_report *report, void *context)
 {
-    return progress_pass_floor(&reader->progress, reader->gossip, report, context);
+    return cursor_pass_floor(&reader->cursor, reader->gossip, report, context);
 }
 
 char *host_reader_cursor(const struct gossip_reader *reader)
 {
-    return progress_cursor(&reader->progress, reader->gossip);
+    return cursor_to_text(&reader->cursor, reader->gossip);
 }
 
 uint64_t host_reader_unread(const struct gossip_reader *reader)

@@ -9,10 +9,10 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/format/token.h"
-#include "gossip/library/admit.h"
-#include "gossip/library/key_log.h"
-#include "gossip/library/newest.h"
-#include "gossip/library/undo.h"
+#include "gossip/library/admin/admit.h"
+#include "gossip/library/reads/key_log.h"
+#include "gossip/library/reads/log_tail.h"
+#include "gossip/library/reads/undo.h"
 #include "gossip/reader.h"
 #include "gossip/renewal.h"
 #include "gossip/state/abilities.h"
@@ -72,7 +72,7 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
 void unconfirmed_settle(struct gossip *gossip, bool gives_up);
 
 /* Gives the result STOPPED to all publications that are not written. Call it after a run. */
-void publications_stop(struct gossip *gossip);
+void queue_stop(struct gossip *gossip);
 
 /* Asks members for their receipts without the usual pause. */
 void host_hurry_receipts(struct gossip *gossip);
@@ -133,12 +133,13 @@ bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_S
  * not 0. The node first asks all neighbours: until they have answered the result is NOT_FOUND, and
  * the caller runs the node and calls again. OLD (a neighbour cannot report), NOMEM.
  */
-int expiry_find_silent(struct gossip *gossip, uint64_t silent_ms, struct writer *keys);
+int member_expiry_find_silent(struct gossip *gossip, uint64_t silent_ms, struct writer *keys);
 
 /* Removes a member that has expired, even if it may return, so that another can have its name.
- * EXISTS (it has not expired, or this node cannot tell), and the errors of expiry_find_silent() and
- * gossip_remove(). */
-int expiry_free_name(struct gossip *gossip, size_t index, const struct gossip_cluster *cluster);
+ * EXISTS (it has not expired, or this node cannot tell), and the errors of
+ * member_expiry_find_silent() and gossip_remove(). */
+int member_expiry_free_name(struct gossip *gossip, size_t index,
+                            const struct gossip_cluster *cluster);
 
 /* Whether the node hears, also through others, more than half of the members that do not expire,
  * itself included, and some other member. Else it may be the one that is cut off. */
@@ -297,10 +298,10 @@ enum misfit {
     MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
     MISFIT_BASE,    /* Its cursor is short, and only the authors that it lists count. */
     MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
-    MISFIT_FORKED,  /* The dot is the copy of a write that the reader has missed: missed.h. */
+    MISFIT_FORKED,  /* The dot is the copy of a write that the reader has missed: lost_writes.h. */
 };
 
-typedef void progress_report(void *context, enum misfit misfit, struct gossip_dot dot);
+typedef void misfit_report(void *context, enum misfit misfit, struct gossip_dot dot);
 
 /* Makes a reader that has passed nothing, and holds no pruning back. OBSERVER, NOMEM, and the
  * errors of check_readable(). */
@@ -308,7 +309,7 @@ int reader_create(struct gossip *gossip, struct gossip_reader **ret_reader);
 
 /* Passes the events of a cursor, and takes the token over. Reports each entry that does not fit.
  * After MISFIT_LOST and MISFIT_OTHER it passes none of that author's events. */
-int reader_resume(struct gossip_reader *reader, struct token *cursor, progress_report *report,
+int reader_resume(struct gossip_reader *reader, struct token *cursor, misfit_report *report,
                   void *context);
 
 /* Finds the first event that the reader has not passed. Call it when it has passed the others. */
@@ -342,13 +343,13 @@ bool reader_write_basis(const struct gossip_reader *reader, struct writer *basis
 
 /* Whether the last step has returned PRUNED for a write that a fork has taken from the reader. Then
  * it has shown the copy all the same, and gossip_reader_accept_loss() passes that. */
-bool reader_is_at_missed(const struct gossip_reader *reader);
+bool reader_is_at_lost_write(const struct gossip_reader *reader);
 
 /* Reports such writes among the next few events; with only_next, those before the next event for
  * applications. *ret_last is the delivery number of the last one, or 0. Call it after
  * reader_check(), and before the first step. IO, DAMAGED, NOMEM. */
-int reader_find_missed(struct gossip_reader *reader, bool only_next, progress_report *report,
-                       void *context, uint64_t *ret_last);
+int reader_find_lost_writes(struct gossip_reader *reader, bool only_next, misfit_report *report,
+                            void *context, uint64_t *ret_last);
 
 /* Fills notes.id for the event of the last step. */
 void reader_identify(struct gossip_reader *reader);
@@ -359,7 +360,7 @@ const struct event_notes *host_reader_notes(const struct gossip_reader *reader);
 /* Pass all events up to a delivery number; or those below the floor, with a report for each author
  * of which the reader has missed some. IO, DAMAGED, NOMEM. */
 int host_reader_pass_until(struct gossip_reader *reader, uint64_t delivery);
-int host_reader_pass_floor(struct gossip_reader *reader, progress_report *report, void *context);
+int host_reader_pass_floor(struct gossip_reader *reader, misfit_report *report, void *context);
 
 /* Returns the cursor, the caller's to free; NULL without memory. */
 char *host_reader_cursor(const struct gossip_reader *reader);

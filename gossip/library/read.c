@@ -8,7 +8,7 @@
 
 #include "gossip/base/builtin_store.h"
 #include "gossip/floors/floor_store.h"
-#include "gossip/library/consumer.h"
+#include "gossip/library/reads/consumer.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/museum.h"
@@ -130,8 +130,8 @@ int event_copy_after(struct gossip *gossip, uint64_t after, struct event_copy *c
 static void pass(struct gossip *gossip, const struct gossip_event *event)
 {
     gossip->after = event->delivery;
-    if (gossip->progress.count > 0)
-        progress_pass(&gossip->progress, event);
+    if (gossip->cursor.count > 0)
+        cursor_pass(&gossip->cursor, event);
 }
 
 int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
@@ -139,10 +139,10 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
     int error = check_readable(gossip);
 
     gossip->has_popped = true;
-    if (error >= 0 && gossip->progress.count > 0)
-        error = progress_reserve(&gossip->progress, gossip);
+    if (error >= 0 && gossip->cursor.count > 0)
+        error = cursor_reserve(&gossip->cursor, gossip);
     if (error >= 0 && gossip->node->floor.exists)
-        error = progress_follow_floor(gossip);
+        error = cursor_follow_floor(gossip);
     if (error < 0 || !node_keeps_events(gossip->node))
         return error;
     for (;;) {
@@ -160,16 +160,16 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
         found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
         if (found < 0)
             return found;
-        if (progress_refute(&gossip->progress, &event)) {
+        if (cursor_refute(&gossip->cursor, &event)) {
             gossip->after = 0;
             gossip->popped_floor = (struct floor_marks){0};
-            error = progress_follow_floor(gossip);
+            error = cursor_follow_floor(gossip);
             if (error < 0)
                 return error;
             continue;
         }
         is_due =
-            event_is_for_applications(&event) && !progress_has_passed(&gossip->progress, event.dot);
+            event_is_for_applications(&event) && !cursor_has_passed(&gossip->cursor, event.dot);
         if (is_due && !poison_is(gossip, event.hash)) {
             error = consumer_advance(gossip, event.delivery);
             if (error >= 0)

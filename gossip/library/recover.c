@@ -12,7 +12,7 @@
 
 #include "gossip/format/archive.h"
 #include "gossip/base/bytes.h"
-#include "gossip/library/consumer.h"
+#include "gossip/library/reads/consumer.h"
 #include "gossip/library/recover_floor.h"
 #include "gossip/state/outbox.h"
 #include "gossip/members/cuts.h"
@@ -239,7 +239,7 @@ static int take_anchor(struct recovery *recovery, const struct anchor *anchor)
 static int add_evicted(struct recovery *recovery)
 {
     struct gossip_node *node = recovery->gossip->node;
-    int error = intake_step(recovery->gossip);
+    int error = floor_install_step(recovery->gossip);
 
     for (size_t i = 0; i < recovery->author_count && error >= 0; i++) {
         const struct left_author *author = &recovery->authors[i];

@@ -356,7 +356,7 @@ static int offer(struct left_floor *floor, struct take *take, const struct place
     if (bytes.failed)
         error = GOSSIP_ERR_NOMEM;
     else if (page_read_kept(&item, &read, &found) && place_compare(&found, place) == 0)
-        error = intake_kept(floor->gossip, take, &item);
+        error = floor_install_kept(floor->gossip, take, &item);
     free(bytes.data);
     if (error != GOSSIP_ERR_FORGED)
         return error < 0 ? error : 1;
@@ -457,7 +457,7 @@ static int install(struct left_floor *floor, struct take *take, size_t expected)
         marks->passed = marks->last_gone = floor->marks.last_gone;
     marks->taken = floor->marks.taken;
     marks->found = floor->marks.found;
-    error = intake_accept(floor->gossip, take);
+    error = floor_install_accept(floor->gossip, take);
     if (error >= 0)
         error = save_events(floor, knows_side ? take : NULL);
     if (error < 0)
@@ -465,7 +465,7 @@ static int install(struct left_floor *floor, struct take *take, size_t expected)
     for (size_t i = 0; i < take->count; i++)
         floor->report->events += take->authors[i].last.seq;
     take_end(floor->gossip->node, take);
-    return intake_save(floor->gossip, take);
+    return floor_install_save(floor->gossip, take);
 }
 
 static int remove_waiting(struct left_floor *floor)
@@ -495,7 +495,7 @@ int left_floor_take(struct left_floor *floor, size_t expected)
     if (error >= 0)
         error = take_narrow(floor->gossip->node, take);
     if (error >= 0 && take->count > 0) {
-        error = intake_close(floor->gossip, take, install(floor, take, expected));
+        error = floor_install_close(floor->gossip, take, install(floor, take, expected));
     } else {
         take_destroy(floor->gossip->node, take);
         if (error >= 0)

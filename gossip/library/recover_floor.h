@@ -10,7 +10,7 @@
 
 #include "gossip/floors/anchor.h"
 #include "gossip/format/salvaged.h"
-#include "gossip/library/intake.h"
+#include "gossip/library/floor_install.h"
 
 /* Set the first two, and leave the rest zero. */
 struct left_floor {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "gossip/history/coverage.h"
-#include "gossip/library/admit.h"
+#include "gossip/library/admin/admit.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
@@ -48,7 +48,7 @@ static int certify(struct gossip *gossip, const struct gossip_cluster *cluster,
     certificate_make_limited(gossip->node->crypto, &signer, known->key, known->name,
                              rights_of(gossip->node, known),
                              is_free ? &(struct write_limit){0} : &known->limit, &certificate);
-    error = service_take_record(gossip, certificate.bytes, certificate.size);
+    error = own_records_take(gossip, certificate.bytes, certificate.size);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
 }
 
@@ -121,7 +121,7 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
     int error = renew_check_cluster(gossip, next, trusts_silent);
 
     if (error >= 0)
-        error = service_take_cluster(gossip, next);
+        error = own_records_take_cluster(gossip, next);
     if (error >= 0)
         error = certify(gossip, next, &node->identity->certificate);
     for (size_t i = 0; i < node->peers.count && error >= 0; i++) {
@@ -129,7 +129,7 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
             error = certify(gossip, next, &node->peers.items[i]->certificate);
     }
     if (error >= 0)
-        error = service_note_revocation(gossip, next->renewal.id);
+        error = own_records_note_revocation(gossip, next->renewal.id);
     return error < 0 ? error : tell_peers(gossip, next->renewal.generation);
 }
 
@@ -149,7 +149,7 @@ int renew_take_earlier(struct gossip *gossip, const uint8_t bytes[RENEWAL_SIZE])
     if (!renewal_read(node->crypto, bytes, RENEWAL_SIZE, &renewal) ||
         !keyring_has(&node->keyring, renewal.generation - 1, renewal.signer))
         return GOSSIP_ERR_FORGED;
-    error = service_take_record(gossip, bytes, RENEWAL_SIZE);
+    error = own_records_take(gossip, bytes, RENEWAL_SIZE);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
 }
 
@@ -258,7 +258,7 @@ int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cl
     if (error >= 0)
         error = make_successor(gossip, cluster, &identity);
     if (error >= 0)
-        error = service_take_cluster(gossip, cluster);
+        error = own_records_take_cluster(gossip, cluster);
     if (error >= 0)
         error = renew_retire(gossip, gossip->node->identity->key, cluster);
     if (error >= 0)

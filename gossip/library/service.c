@@ -11,10 +11,10 @@
 #include "gossip/base/least.h"
 #include "gossip/base/options.h"
 #include "gossip/floors/floor_store.h"
-#include "gossip/library/consumer.h"
-#include "gossip/library/expiry.h"
+#include "gossip/library/reads/consumer.h"
+#include "gossip/library/admin/member_expiry.h"
 #include "gossip/library/poison.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/members/absence.h"
 #include "gossip/sync/readiness.h"
 #include "gossip/state/museum.h"
@@ -359,7 +359,7 @@ void gossip_destroy(struct gossip *gossip)
     note_clean_stop(gossip);
     poison_clear(gossip);
     gossip_node_destroy(gossip->node);
-    publications_clear(gossip);
+    queue_clear(gossip);
     notices_clear(&gossip->notices);
     if (gossip->logged != NULL)
         notices_clear(gossip->logged);
@@ -367,8 +367,8 @@ void gossip_destroy(struct gossip *gossip)
     ttl_clear(&gossip->ttl);
     for (struct gossip_reader *reader = gossip->readers; reader != NULL; reader = reader->next)
         reader->gossip = NULL;
-    free(gossip->glances);
-    progress_clear(&gossip->progress);
+    free(gossip->prefix_cache);
+    cursor_clear(&gossip->cursor);
     event_copy_clear(&gossip->popped);
     event_copy_clear(&gossip->shown);
     gossip_vclock_clear(&gossip->clock);
@@ -420,7 +420,7 @@ static bool may_step_next(const struct gossip *gossip)
 {
     const struct publication *next = gossip->next;
 
-    if (publication_awaits_mending(gossip))
+    if (queue_awaits_mending(gossip))
         return false;
     return next != NULL && gossip_node_may_publish(gossip->node) &&
            ((next->terms != NULL && next->terms->deletes) || !room_is_awaited(gossip));
@@ -435,7 +435,7 @@ int gossip_timeout_ms(struct gossip *gossip)
         return -1;
     if (gossip->is_stale && gossip->remake_ms > now)
         return (int)(gossip->remake_ms - now);
-    if (may_step_next(gossip) || publications_can_overtake(gossip) || gossip->is_stale ||
+    if (may_step_next(gossip) || queue_can_overtake(gossip) || gossip->is_stale ||
         key_index_has_work(gossip->node, may_save_index(gossip)) || retention_has_work(gossip))
         return 0;
     if (gossip->options.transport == NULL)
@@ -474,13 +474,13 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
     bool is_dry = transport == NULL;
     int error = service_step_time(gossip);
 
-    if (publications_can_overtake(gossip))
-        publications_overtake(gossip);
+    if (queue_can_overtake(gossip))
+        queue_overtake(gossip);
     while (error >= 0 && inputs < GOSSIP_BATCH_INPUTS && !gossip_node_batch_is_full(gossip->node)) {
         struct gossip_datagram datagrams[RECEIVED_AT_ONCE];
         int count = 0;
 
-        if (may_step_next(gossip) && publication_begin(gossip)) {
+        if (may_step_next(gossip) && queue_begin_next(gossip)) {
             input = input_now(gossip, GOSSIP_INPUT_PUBLISH);
             input.ticket = gossip->next->result.ticket;
             input.payload = gossip->next->payload;
@@ -524,7 +524,7 @@ static void show(struct gossip *gossip, const struct gossip_effects *effects)
         transport->ops->send(transport, effects->datagrams, effects->datagram_count);
     notices_push_all(gossip, effects);
     for (size_t i = 0; i < effects->result_count; i++)
-        publication_finish(gossip, &effects->results[i]);
+        queue_finish_first(gossip, &effects->results[i]);
     assert(gossip->first == gossip->next); /* Each publication has one result. */
 }
 
@@ -599,7 +599,7 @@ int service_fall_read_only(struct gossip *gossip, bool is_floor)
     }
     gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;
     while (gossip->first != gossip->next)
-        publication_finish(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
+        queue_finish_first(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
                                                            .error = GOSSIP_ERR_FULL});
     error = service_make_again(gossip);
     if (error >= 0 && is_try)
@@ -827,7 +827,7 @@ int gossip_run(struct gossip *gossip)
         if (error >= 0)
             error = tend_index(gossip);
         if (error >= 0)
-            error = expiry_work(gossip);
+            error = member_expiry_work(gossip);
         more = more || may_step_next(gossip);
         if (error < 0)
             return service_survive(gossip, error);

@@ -6,16 +6,16 @@
 
 #include "gossip/floors/arrivals.h"
 #include "gossip/library/host.h"
-#include "gossip/library/floor_export.h"
+#include "gossip/library/disk/floor_export.h"
 #include "gossip/library/notices.h"
-#include "gossip/library/progress.h"
-#include "gossip/library/room.h"
-#include "gossip/library/ttl.h"
-#include "gossip/library/unconfirmed.h"
+#include "gossip/library/reads/cursor.h"
+#include "gossip/library/disk/room.h"
+#include "gossip/library/writes/ttl.h"
+#include "gossip/library/writes/unconfirmed.h"
 #include "gossip/state/state.h"
 
 /* Who gets the result of a publication. */
-enum asker { ASKER_PROGRAM, ASKER_SERVER, ASKER_TTL };
+enum requester { REQUESTER_PROGRAM, REQUESTER_SERVER, REQUESTER_TTL };
 
 struct results {
     struct publication *first;
@@ -28,10 +28,10 @@ struct publication {
     struct publication *next;
     struct gossip_result result; /* Has its ticket from the start. */
     struct publish_terms *terms; /* NULL: a plain event. */
-    enum asker asker;
-    unsigned share;       /* As of host_serve(). */
-    struct fate *fate;    /* Of a post; else NULL. */
-    uint64_t received_by; /* As in struct gossip_publication. */
+    enum requester requester;
+    unsigned share;                /* As of host_serve(). */
+    struct completion *completion; /* Of a post; else NULL. */
+    uint64_t received_by;          /* As in struct gossip_publication. */
     bool follows_leaving; /* It was asked for after gossip_leave(), and so writes nothing. */
     uint64_t timeout_ms;
     uint64_t due_ms; /* Once it is saved: the end of that time. */
@@ -74,8 +74,8 @@ struct gossip {
     } shares[HOST_SHARES];
     uint64_t ticket;
     struct unconfirmed unconfirmed;
-    struct results results[ASKER_TTL];
-    enum asker asker; /* Of the publications that come now. */
+    struct results results[REQUESTER_TTL];
+    enum requester requester; /* Of the publications that come now. */
     unsigned share;
 
     struct notices notices;
@@ -100,7 +100,7 @@ struct gossip {
     uint64_t returns_retry_ms; /* The same for saving that a member is back. */
 
     uint64_t expiry_ms;  /* Look for members that have expired no sooner. */
-    uint64_t hearing_ms; /* Since when expiry_hears_most() holds; 0: it does not. */
+    uint64_t hearing_ms; /* Since when member_expiry_hears_most() holds; 0: it does not. */
     /* For a node without the right to remove them: returns the cluster's key, or NULL. */
     struct {
         struct gossip_cluster *(*read)(void *context);
@@ -113,9 +113,10 @@ struct gossip {
     struct arrivals arrivals;
     struct ttl ttl;
     struct gossip_reader *readers; /* Also those of views and watches. */
-    struct glances *glances;       /* What those share: glances.c. NULL until it is needed. */
-    uint64_t runs;                 /* Calls of gossip_run(). */
-    bool has_popped;               /* The program uses gossip_event_pop(). */
+    struct prefix_cache
+        *prefix_cache; /* What those share: prefix_cache.c. NULL until it is needed. */
+    uint64_t runs;     /* Calls of gossip_run(). */
+    bool has_popped;   /* The program uses gossip_event_pop(). */
 
     size_t exports;          /* Open exports. Nothing is pruned meanwhile, */
     uint64_t exports_end_ms; /* unless none of them is read until then. */
@@ -131,7 +132,7 @@ struct gossip {
     uint64_t set_back; /* The first delivery number that may have changed because the store was set
                           back. 0: none, or the application has got there. */
     bool has_noted;    /* consumer_note() has saved this in this run. */
-    struct progress progress; /* Of gossip_event_pop(). Empty until the program uses cursors. */
+    struct cursor cursor; /* Of gossip_event_pop(). Empty until the program uses cursors. */
     struct floor_marks popped_floor; /* The floor when gossip_event_pop() last looked at it. */
     struct event_copy popped;
     struct event_copy shown;    /* For gossip_event_get() and gossip_event_after(). */
@@ -187,32 +188,32 @@ bool retention_has_work(const struct gossip *gossip);
 int retention_work(struct gossip *gossip);
 
 /* Whether the next publication is to be written. Ends it if it is withdrawn. */
-bool publication_begin(struct gossip *gossip);
+bool queue_begin_next(struct gossip *gossip);
 
 /* Whether the next publication is a leaving that must wait, because the node may have a fork. */
-bool publication_awaits_mending(const struct gossip *gossip);
+bool queue_awaits_mending(const struct gossip *gossip);
 
 /* Whether publications wait behind such a leaving, although they could have their results; and puts
  * those before it. */
-bool publications_can_overtake(const struct gossip *gossip);
-void publications_overtake(struct gossip *gossip);
+bool queue_can_overtake(const struct gossip *gossip);
+void queue_overtake(struct gossip *gossip);
 
 /* Turns the first publication into its result. */
-void publication_finish(struct gossip *gossip, const struct gossip_result *result);
+void queue_finish_first(struct gossip *gossip, const struct gossip_result *result);
 
-/* Queues a publication's result for its asker. */
-void publication_hand_out(struct gossip *gossip, struct publication *publication);
+/* Queues a publication's result for its requester. */
+void queue_hand_out(struct gossip *gossip, struct publication *publication);
 
 /* Like gossip_result_pop(). */
-int publication_pop_result(struct gossip *gossip, enum asker asker,
-                           struct gossip_result *ret_result);
+int queue_pop_result(struct gossip *gossip, enum requester requester,
+                     struct gossip_result *ret_result);
 
 /* Asks for the delete of one value of key, whose time is over. LIMIT, NOMEM. */
-int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,
-                       uint64_t ttl_ms);
+int queue_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,
+                 uint64_t ttl_ms);
 
 /* Frees all publications and results. */
-void publications_clear(struct gossip *gossip);
+void queue_clear(struct gossip *gossip);
 
 /* The error that has stopped the node for good, or CHILD. */
 int check_usable(const struct gossip *gossip);
@@ -226,16 +227,16 @@ int check_reserve(const struct gossip *gossip);
 /* Give the node a signed record, and the renewal and secret of a cluster's key if it has any. They
  * are saved by the next run. EXISTS (the node has the record), FORGED, LIMIT, and the errors of a
  * step. */
-int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size);
-int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *cluster);
+int own_records_take(struct gossip *gossip, const uint8_t *bytes, size_t size);
+int own_records_take_cluster(struct gossip *gossip, const struct gossip_cluster *cluster);
 
 /* Call one of these right after the node has taken a record that this process has made: the second
  * for a revocation. NOMEM. */
-int service_push_record(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
-int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
+int own_records_push(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
+int own_records_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
 
 /* Ends an alarm at this node. The next run saves that. NOMEM. */
-int service_dismiss(struct gossip *gossip, const struct signed_record *record);
+int own_records_dismiss(struct gossip *gossip, const struct signed_record *record);
 
 /* Copies the record of an event. NOMEM. */
 int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record);

@@ -5,7 +5,7 @@
 
 #include "cmd/base/allocate.h"
 #include "gossip/library/host.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/values/key_index.h"
 #include "gossip/view.h"
 #include "tests/campaign/campaign_state.h"
@@ -307,7 +307,7 @@ void programs_read(struct programs *programs, unsigned number, uint64_t count)
             take_event(programs, number, &event);
         if (found != GOSSIP_ERR_PRUNED)
             continue;
-        if (reader_is_at_missed(program->reader)) {
+        if (reader_is_at_lost_write(program->reader)) {
             found = accept_missed(programs, number);
             continue;
         }

@@ -7,7 +7,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/history/branch.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/renewal.h"
 #include "gossip/values/key_index.h"

@@ -4,7 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/members/route.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/publish/originals.h"

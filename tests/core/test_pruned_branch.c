@@ -6,7 +6,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/floors/give.h"
-#include "gossip/library/fate.h"
+#include "gossip/library/writes/completion.h"
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
@@ -367,16 +367,16 @@ GUARD(withdrawn_publication_does_not_take_a_leaving_along)
 {
     const struct gossip_publication post = {.size = sizeof(post)};
     struct gossip *gossip;
-    struct fate *fate;
+    struct completion *completion;
     uint64_t ticket;
 
     halt(2);
     gossip = world_gossip(halted_world, 0);
-    OK(fate_publish(gossip, &post, &ticket, &fate));
-    assert_int_equal(fate_decide(fate, GOSSIP_ERR_STOPPED).error, GOSSIP_ERR_STOPPED);
-    fate_release(fate);
+    OK(completion_publish(gossip, &post, &ticket, &completion));
+    assert_int_equal(completion_decide(completion, GOSSIP_ERR_STOPPED).error, GOSSIP_ERR_STOPPED);
+    completion_release(completion);
     OK(gossip_leave(gossip, &ticket));
-    assert_false(publication_begin(gossip));
+    assert_false(queue_begin_next(gossip));
     assert_int_equal(gossip->next->result.ticket, ticket);
 }
 

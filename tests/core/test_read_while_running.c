@@ -16,7 +16,7 @@
 #include "gossip/format/archive.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/newest.h"
+#include "gossip/library/reads/log_tail.h"
 #include "gossip/library/service.h"
 
 struct site {
@@ -61,7 +61,7 @@ static void test_log_of_a_node_made_again(void **state)
 {
     enum { EVENTS = 300 };
     const struct site *place = *state;
-    struct newest *newest;
+    struct log_tail *newest;
     struct gossip_event event;
     uint64_t ticket;
 
@@ -69,10 +69,10 @@ static void test_log_of_a_node_made_again(void **state)
         assert_int_equal(gossip_publish(place->gossip, "x", 1, &ticket), GOSSIP_OK);
     assert_int_equal(gossip_run(place->gossip), GOSSIP_OK);
     assert_int_equal(
-        newest_open(place->gossip, GOSSIP_LOG_EVENTS, &(struct newest_bounds){0}, &newest),
+        log_tail_open(place->gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, &newest),
         GOSSIP_OK);
     for (uint64_t seq = EVENTS; seq > 0; seq--) {
-        assert_int_equal(newest_next(newest, &event), 1);
+        assert_int_equal(log_tail_next(newest, &event), 1);
         assert_true(event.dot.seq == seq);
         if (seq % 100 != 0)
             continue;
@@ -82,8 +82,8 @@ static void test_log_of_a_node_made_again(void **state)
         assert_false(place->gossip->is_stale);
         assert_int_equal(place->gossip->node->lasting.start.ms, seq); /* As old as before. */
     }
-    assert_int_equal(newest_next(newest, &event), 0);
-    newest_close(newest);
+    assert_int_equal(log_tail_next(newest, &event), 0);
+    log_tail_close(newest);
 }
 
 /* Members number first to last of the cluster become known. */

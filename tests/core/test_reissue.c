@@ -7,7 +7,7 @@
 #include "gossip/floors/floor_store.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/issued.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/publish/lineage.h"

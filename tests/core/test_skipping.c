@@ -1,7 +1,7 @@
 /*
  * A reader of a prefix reads few events beside its own. The world is halted (halted.h).
  */
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/view.h"
 #include "tests/core/counted_reads.h"
 

@@ -5,7 +5,7 @@
 #include "tests/support/by_hand.h"
 
 #include "gossip/format/eviction.h"
-#include "gossip/library/expiry.h"
+#include "gossip/library/admin/member_expiry.h"
 #include "gossip/renewal.h"
 
 enum { EXPIRY_S = 100, EXPIRY_MS = 1000 * EXPIRY_S, GUEST = GOSSIP_EXPIRE_AFTER(EXPIRY_S) };

@@ -2,7 +2,7 @@
  * Who may admit, evict, remove and renew. Each case tests one condition.
  */
 #include "gossip/format/eviction.h"
-#include "gossip/library/expiry.h"
+#include "gossip/library/admin/member_expiry.h"
 #include "gossip/members/members.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
@@ -207,7 +207,7 @@ static void dismiss_alarms(struct story *story, bool has_key)
     for (unsigned i = 0; i < ALARMS; i++) {
         eviction_make_removal(gossip->node->crypto, &signer,
                               (uint8_t[GOSSIP_KEY_SIZE]){(uint8_t)i, 1}, 1, &removal);
-        assert_int_equal(service_take_record(gossip, removal.bytes, removal.size), GOSSIP_OK);
+        assert_int_equal(own_records_take(gossip, removal.bytes, removal.size), GOSSIP_OK);
     }
     assert_int_equal(service_save(gossip), GOSSIP_OK);
     records = gossip_signed_count(gossip);
@@ -242,7 +242,7 @@ static void renewal_gives_no_right(struct story *story)
     add_member(world, 1, GOSSIP_RIGHT_ADMIT);
     certificate_make(gossip->node->crypto, &signer, guest->key, "g",
                      GUEST | GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT, &certificate);
-    assert_int_equal(service_take_record(gossip, certificate.bytes, certificate.size), GOSSIP_OK);
+    assert_int_equal(own_records_take(gossip, certificate.bytes, certificate.size), GOSSIP_OK);
     assert_int_equal(gossip_cluster_create_next(world_cluster(world), gossip->options.time, &next),
                      GOSSIP_OK);
     assert_int_equal(gossip_renew_cluster(gossip, next, true), GOSSIP_OK);
@@ -268,8 +268,7 @@ static void eviction_spares_all_whom_the_member_has_admitted(struct story *story
     for (size_t i = 0; i < COUNT_OF(admitted); i++) {
         certificate_make(gossip->node->crypto, &signer, (uint8_t[GOSSIP_KEY_SIZE]){(uint8_t)i, 1},
                          "g", 0, &admitted[i]);
-        assert_int_equal(service_take_record(gossip, admitted[i].bytes, admitted[i].size),
-                         GOSSIP_OK);
+        assert_int_equal(own_records_take(gossip, admitted[i].bytes, admitted[i].size), GOSSIP_OK);
     }
     assert_int_equal(gossip_evict(gossip, issuer->key, world_cluster(world)), GOSSIP_OK);
     for (size_t i = 0; i < COUNT_OF(admitted); i++)

@@ -3,7 +3,7 @@
  * condition.
  */
 #include "gossip/format/eviction.h"
-#include "gossip/library/expiry.h"
+#include "gossip/library/admin/member_expiry.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
 #include "tests/support/by_hand.h"

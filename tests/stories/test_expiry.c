@@ -2,7 +2,7 @@
  * When a silent guest is removed, and by whom. Each case tests one condition.
  */
 #include "gossip/format/eviction.h"
-#include "gossip/library/expiry.h"
+#include "gossip/library/admin/member_expiry.h"
 #include "gossip/members/members.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
@@ -12,7 +12,7 @@ static size_t count_silent(struct gossip *gossip, uint64_t silent_ms)
 {
     struct writer keys = {0};
 
-    (void)expiry_find_silent(gossip, silent_ms, &keys);
+    (void)member_expiry_find_silent(gossip, silent_ms, &keys);
     free(keys.data);
     return keys.size / GOSSIP_KEY_SIZE;
 }
@@ -51,17 +51,17 @@ static void who_counts_for_a_majority(struct story *story)
 
     set_silent(gossip, lasting, 0);
     guest->state = GOSSIP_PEER_ALIVE;
-    assert_false(expiry_hears_most(gossip->node));
+    assert_false(member_expiry_hears_most(gossip->node));
     lasting->presence.vouched_ms = gossip->node->now_ms;
-    assert_true(expiry_hears_most(gossip->node));
+    assert_true(member_expiry_hears_most(gossip->node));
     set_silent(gossip, lasting, 0);
     lasting->has_left = true;
-    assert_true(expiry_hears_most(gossip->node));
+    assert_true(member_expiry_hears_most(gossip->node));
     set_silent(gossip, guest, 0);
-    assert_false(expiry_hears_most(gossip->node)); /* It hears nobody. */
+    assert_false(member_expiry_hears_most(gossip->node)); /* It hears nobody. */
     guest->state = GOSSIP_PEER_ALIVE;
     set_rights(world, GUEST, false);
-    assert_false(expiry_hears_most(gossip->node));
+    assert_false(member_expiry_hears_most(gossip->node));
     story_end(story);
 }
 GUARD(who_counts_for_a_majority, WORLD_MEMORY)
@@ -70,7 +70,7 @@ static bool has_expired(struct gossip *gossip, const struct peer *guest)
 {
     gossip->expiry_ms = 0;
     gossip->hearing_ms = 1;
-    assert_int_equal(expiry_work(gossip), GOSSIP_OK);
+    assert_int_equal(member_expiry_work(gossip), GOSSIP_OK);
     return is_out(gossip, guest->certificate.key);
 }
 
@@ -151,7 +151,7 @@ static void neighbours_are_asked_first(struct story *story)
     world_run(world, STORY_MINUTE_MS);
     pause_all(world);
     set_silent(gossip, peer_of(world, 2), EXPIRY_MS);
-    assert_int_equal(expiry_find_silent(gossip, EXPIRY_MS, &keys), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(member_expiry_find_silent(gossip, EXPIRY_MS, &keys), GOSSIP_ERR_NOT_FOUND);
     free(keys.data);
     assert_false(has_expired(gossip, peer_of(world, 2)));
     peer_of(world, 1)->holdings.version = GOSSIP_VERSION_NUMBER(0, 2, 0); /* It cannot tell. */

@@ -14,7 +14,7 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/host.h"
-#include "gossip/library/newest.h"
+#include "gossip/library/reads/log_tail.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/values.h"
@@ -120,15 +120,15 @@ static void compare_logs(struct gossip *gossip, struct twin *twin, uint64_t last
 {
     struct gossip_event event;
     struct gossip_log *log;
-    struct newest *newest;
+    struct log_tail *newest;
     uint64_t shown = 0;
 
     assert_int_equal(gossip_log_open(gossip, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);
-    assert_int_equal(newest_open(gossip, GOSSIP_LOG_EVENTS, &(struct newest_bounds){0}, &newest),
-                     GOSSIP_OK);
+    assert_int_equal(
+        log_tail_open(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, &newest), GOSSIP_OK);
     for (size_t i = 0; i < EVENTS; i++) {
         if (!is_pruned(gossip, dot_at(gossip, twin->gossip, twin->dots[EVENTS - 1 - i]))) {
-            assert_int_equal(newest_next(newest, &event), 1);
+            assert_int_equal(log_tail_next(newest, &event), 1);
             is_same_event(gossip, &event, twin, EVENTS - 1 - i);
         }
         if (is_pruned(gossip, dot_at(gossip, twin->gossip, twin->dots[i])))
@@ -141,9 +141,9 @@ static void compare_logs(struct gossip *gossip, struct twin *twin, uint64_t last
         }
     }
     assert_int_equal(gossip_log_next(log, &event), 0);
-    assert_int_equal(newest_next(newest, &event), 0);
+    assert_int_equal(log_tail_next(newest, &event), 0);
     gossip_log_close(log);
-    newest_close(newest);
+    log_tail_close(newest);
 }
 
 static void compare_relations(struct gossip *gossip, struct twin *twin)
@@ -366,7 +366,7 @@ static void cut_below_floor(struct story *story)
     struct world *world = begin(story, 3);
     struct gossip_event event;
     struct gossip_log *log;
-    struct newest *newest;
+    struct log_tail *newest;
     struct gossip *gossip;
 
     story_tells(world, 1, "counts");
@@ -383,15 +383,16 @@ static void cut_below_floor(struct story *story)
     assert_int_equal(is_sound(gossip), 1);
     assert_string_equal(story_log(world, 0), "");
     assert_int_equal(gossip_log_open(gossip, GOSSIP_LOG_CONTESTED, &log), GOSSIP_OK);
-    assert_int_equal(newest_open(gossip, GOSSIP_LOG_CONTESTED, &(struct newest_bounds){0}, &newest),
-                     GOSSIP_OK);
+    assert_int_equal(
+        log_tail_open(gossip, GOSSIP_LOG_CONTESTED, &(struct log_tail_bounds){0}, &newest),
+        GOSSIP_OK);
     for (int left = 1; left >= 0; left--) {
         assert_int_equal(gossip_log_next(log, &event), left);
         assert_int_equal(event.dot.seq, 3);
-        assert_int_equal(newest_next(newest, &event), left);
+        assert_int_equal(log_tail_next(newest, &event), left);
     }
     gossip_log_close(log);
-    newest_close(newest);
+    log_tail_close(newest);
     compare_cursors(gossip, world_gossip(world, 2));
     story_end(story);
 }

@@ -79,8 +79,8 @@ static size_t count_silent(struct world *world, uint64_t ms)
 {
     struct writer keys = {0};
 
-    for (unsigned i = 0; expiry_find_silent(world_gossip(world, LAST), ms, &keys) != GOSSIP_OK;
-         i++) {
+    for (unsigned i = 0;
+         member_expiry_find_silent(world_gossip(world, LAST), ms, &keys) != GOSSIP_OK; i++) {
         assert_true(i < 100);
         keys.size = 0;
         world_ask_members(world, LAST); /* The world lets it run. */

@@ -64,7 +64,7 @@ static void certify(struct world *world, unsigned node, const struct write_limit
     struct certificate made;
 
     certificate_make_limited(world->crypto, &signer, known->key, known->name, 0, limit, &made);
-    assert_int_equal(service_take_record(world_gossip(world, OTHER), made.bytes, made.size),
+    assert_int_equal(own_records_take(world_gossip(world, OTHER), made.bytes, made.size),
                      GOSSIP_OK);
     world_wake(world, &world->nodes[OTHER]);
     world_run(world, 2 * STORY_MINUTE_MS);

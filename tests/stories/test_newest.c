@@ -14,7 +14,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "gossip/library/newest.h"
+#include "gossip/library/reads/log_tail.h"
 #include "gossip/base/splitmix.h"
 
 enum { TURNS = 150, CHECK_EVERY = 30, LOG_MAX = 4096, QUESTIONS = 12 };
@@ -65,7 +65,7 @@ static void read_log(struct gossip *gossip, enum gossip_log_kind kind)
     met.contested += kind == GOSSIP_LOG_CONTESTED ? shown_count : 0;
 }
 
-static bool fits(const struct shown *event, const struct newest_bounds *bounds)
+static bool fits(const struct shown *event, const struct log_tail_bounds *bounds)
 {
     return (bounds->ends == NULL ||
             gossip_vclock_covers_dot(bounds->ends, event->dot.author, event->dot.seq)) &&
@@ -78,18 +78,18 @@ static bool fits(const struct shown *event, const struct newest_bounds *bounds)
 
 /* What the newest are, as long as they are asked for, is what the log has shown last. */
 static void compare(struct gossip *gossip, enum gossip_log_kind kind,
-                    const struct newest_bounds *bounds, size_t most)
+                    const struct log_tail_bounds *bounds, size_t most)
 {
-    struct newest *newest;
+    struct log_tail *newest;
     struct gossip_event event;
 
-    assert_int_equal(newest_open(gossip, kind, bounds, &newest), GOSSIP_OK);
+    assert_int_equal(log_tail_open(gossip, kind, bounds, &newest), GOSSIP_OK);
     for (size_t i = shown_count; i > 0 && most > 0; i--) {
         const struct shown *expected = &shown[i - 1];
 
         if (!fits(expected, bounds))
             continue;
-        assert_int_equal(newest_next(newest, &event), 1);
+        assert_int_equal(log_tail_next(newest, &event), 1);
         if (event.dot.author != expected->dot.author || event.dot.seq != expected->dot.seq)
             fail_msg("%" PRIu32 ":%" PRIu64 " is shown where %" PRIu32 ":%" PRIu64 " stands",
                      event.dot.author, event.dot.seq, expected->dot.author, expected->dot.seq);
@@ -101,8 +101,8 @@ static void compare(struct gossip *gossip, enum gossip_log_kind kind,
         most--;
     }
     if (most > 0)
-        assert_int_equal(newest_next(newest, &event), 0);
-    newest_close(newest);
+        assert_int_equal(log_tail_next(newest, &event), 0);
+    log_tail_close(newest);
     met.asked++;
 }
 
@@ -123,11 +123,11 @@ static void draw_ends(struct splitmix *lots, struct gossip *gossip, const struct
 
 static void look_at(struct splitmix *lots, struct gossip *gossip)
 {
-    compare(gossip, GOSSIP_LOG_EVENTS, &(struct newest_bounds){0}, SIZE_MAX);
+    compare(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, SIZE_MAX);
     for (int i = 0; i < QUESTIONS && shown_count > 0; i++) {
         const struct shown *event = &shown[splitmix_below(lots, shown_count)];
         struct gossip_vclock ends = {0};
-        struct newest_bounds bounds = {0};
+        struct log_tail_bounds bounds = {0};
         size_t most = splitmix_below(lots, 2) == 0 ? SIZE_MAX : 1 + splitmix_below(lots, 20);
 
         if (splitmix_below(lots, 2) == 0) {
@@ -155,11 +155,11 @@ static void look_at_all(struct splitmix *lots, struct world *world)
         read_log(gossip, GOSSIP_LOG_EVENTS);
         look_at(lots, gossip);
         read_log(gossip, GOSSIP_LOG_CONTESTED);
-        compare(gossip, GOSSIP_LOG_CONTESTED, &(struct newest_bounds){0}, SIZE_MAX);
+        compare(gossip, GOSSIP_LOG_CONTESTED, &(struct log_tail_bounds){0}, SIZE_MAX);
         if (shown_count > 0)
             compare(gossip, GOSSIP_LOG_CONTESTED,
-                    &(struct newest_bounds){.since_ms =
-                                                shown[splitmix_below(lots, shown_count)].time_ms},
+                    &(struct log_tail_bounds){.since_ms =
+                                                  shown[splitmix_below(lots, shown_count)].time_ms},
                     1 + splitmix_below(lots, 5));
     }
 }

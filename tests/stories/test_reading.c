@@ -24,12 +24,12 @@ static void program_is_told_of_pruned_events(struct story *story)
 
     assert_int_equal(gossip_resume(gossip, "now"), 0);
     assert_int_equal(gossip_event_pop(gossip, &event), 0);
-    progress_clear(&gossip->progress);
+    cursor_clear(&gossip->cursor);
     gossip->after = 2;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         gossip->popped_floor = known;
         gossip->node->floor.marks = rows[i].marks;
-        assert_int_equal(progress_follow_floor(gossip), GOSSIP_OK);
+        assert_int_equal(cursor_follow_floor(gossip), GOSSIP_OK);
         assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_PRUNED), rows[i].told);
     }
     story_end(story);

@@ -655,7 +655,7 @@ static void import_records(struct world *world, unsigned from, unsigned to)
     do {
         count = gossip_signed_count(world_gossip(world, to));
         for (size_t i = 0; gossip_signed(world_gossip(world, from), i, &record) == GOSSIP_OK; i++)
-            service_take_record(world_gossip(world, to), record.bytes, record.size);
+            own_records_take(world_gossip(world, to), record.bytes, record.size);
     } while (gossip_signed_count(world_gossip(world, to)) > count);
     world_wake(world, &world->nodes[to]);
 }

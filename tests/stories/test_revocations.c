@@ -180,7 +180,7 @@ static void lagging_member_leaks_nothing_new(struct story *story)
         certificate_make(world->crypto, &signer, key_of(world, VICTIM), "n3",
                          GOSSIP_EXPIRE_AFTER(DAY_S + i), &certificate);
         assert_int_equal(
-            service_take_record(world_gossip(world, OPERATOR), certificate.bytes, certificate.size),
+            own_records_take(world_gossip(world, OPERATOR), certificate.bytes, certificate.size),
             GOSSIP_OK);
     }
     wake(world, OPERATOR);
@@ -251,8 +251,7 @@ static void thief_raises_alarm(struct story *story)
     eviction_make_removal(world->crypto, &thief,
                           world_gossip(world, LOST)->node->records.evictions[0]->id, 1, &dismissal);
     assert_int_equal(
-        service_take_record(world_gossip(world, LAGGING), dismissal.bytes, dismissal.size),
-        GOSSIP_OK);
+        own_records_take(world_gossip(world, LAGGING), dismissal.bytes, dismissal.size), GOSSIP_OK);
     wake(world, LAGGING);
     world_stop(world, LOST);
     world_heal(world);
@@ -270,7 +269,7 @@ static void thief_raises_alarm(struct story *story)
 
 static void operator_takes(struct world *world, const uint8_t *bytes, size_t size)
 {
-    assert_int_equal(service_take_record(world_gossip(world, OPERATOR), bytes, size), GOSSIP_OK);
+    assert_int_equal(own_records_take(world_gossip(world, OPERATOR), bytes, size), GOSSIP_OK);
     wake(world, OPERATOR);
 }
 
@@ -422,11 +421,10 @@ static void small_right(struct story *story)
     /* A thief does not ask. */
     signer = identity_signer(identity);
     eviction_make(world->crypto, &signer, key_of(world, VICTIM), NULL, 0, &eviction);
-    assert_int_equal(
-        service_take_record(world_gossip(world, OPERATOR), eviction.bytes, eviction.size),
-        GOSSIP_ERR_LIMIT);
+    assert_int_equal(own_records_take(world_gossip(world, OPERATOR), eviction.bytes, eviction.size),
+                     GOSSIP_ERR_LIMIT);
     eviction_make_removal(world->crypto, &signer, key_of(world, VICTIM), 1, &eviction);
-    assert_int_equal(service_take_record(gossip, eviction.bytes, eviction.size), GOSSIP_OK);
+    assert_int_equal(own_records_take(gossip, eviction.bytes, eviction.size), GOSSIP_OK);
     wake(world, small);
     world_stop(world, guest);
     world_run(world, (DAY_S + 3600) * (uint64_t)STORY_SECOND_MS);

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "cmd/sim/world/world_state.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"
 #include "gossip/view.h"

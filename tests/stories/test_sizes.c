@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "gossip/format/identity.h"
-#include "gossip/library/admit.h"
+#include "gossip/library/admin/admit.h"
 #include "gossip/library/service.h"
 #include "gossip/members/presence.h"
 #include "gossip/membership.h"
@@ -342,7 +342,7 @@ static void add_former(struct world *world, unsigned count)
             identity_make(gossip->node->crypto, world_cluster(world), "former", 0, seed, &former),
             GOSSIP_OK);
         assert_int_equal(
-            service_take_record(gossip, former->certificate.bytes, former->certificate.size),
+            own_records_take(gossip, former->certificate.bytes, former->certificate.size),
             GOSSIP_OK);
         memcpy(keys + i * GOSSIP_KEY_SIZE, former->key, GOSSIP_KEY_SIZE);
         gossip_identity_destroy(former);

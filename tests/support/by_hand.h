@@ -16,8 +16,8 @@
 #include <string.h>
 
 #include "cmd/sim/world/world_state.h"
-#include "gossip/library/admit.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/admin/admit.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/membership.h"
 #include "tests/support/story.h"
 

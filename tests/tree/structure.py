@@ -211,7 +211,7 @@ FOREIGN_WRITES = {
     "sync/records_first": ["pull.again"],
     "sync/refuse": ["own_standing.has_untold"],
     "sync/suspicion": ["reported.fresh_ms"],
-    "library/intake": ["reissue.is_due"],
+    "library/floor_install": ["reissue.is_due"],
 }
 
 

@@ -67,7 +67,7 @@ class Structure(unittest.TestCase):
                 ("cmd/verbs/v.c", state, "cmd/verbs/v.c -> gossip/state/state.h"),
                 ("cmd/lab/run/r.h", '#include "cmd/sim/world/w.h"\n', "w.h -> gossip/sync/a.h ->"),
                 ("gossip/library/host.h", state, "cmd/server/s.c -> gossip/library/host.h ->"),
-                ("cmd/verbs/v.c", '#include "gossip/library/room.h"\n', "includes gossip/library/room.h"),
+                ("cmd/verbs/v.c", '#include "gossip/library/disk/room.h"\n', "includes gossip/library/disk/room.h"),
         ]:
             with self.subTest(name=name):
                 self.check(structure.border, {**good, name: text}, piece)

@@ -290,7 +290,8 @@ static bool find_silent(const struct subject *subject, const struct api_request 
     int error = remove_check(subject->gossip, NULL, cluster);
 
     if (error >= 0)
-        error = expiry_find_silent(subject->gossip, api_number(request, "silent_for_ms", 0), &keys);
+        error = member_expiry_find_silent(subject->gossip, api_number(request, "silent_for_ms", 0),
+                                          &keys);
     if (api_argument(request, "name"))
         api_answer_error(response, 400, EXIT_USAGE, "names and a time of silence are both given",
                          "give one of them");

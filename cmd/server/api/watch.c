@@ -72,7 +72,7 @@ struct notice {
     struct text *text;
 };
 
-/* A progress_report; context is a struct notice. */
+/* A misfit_report; context is a struct notice. */
 static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
 {
     const struct notice *notice = context;
@@ -183,8 +183,8 @@ static int find_start(struct api_watch *watch, const struct subject *subject,
                 : watch->is_strict ? GOSSIP_ERR_PRUNED
                                    : GOSSIP_OK;
     if (error >= 0 && (!watch->all || watch->only_keyed))
-        error = reader_find_missed(watch->reader, watch->is_strict, tell_misfit,
-                                   &(struct notice){subject->names, ret_notice}, &watch->told);
+        error = reader_find_lost_writes(watch->reader, watch->is_strict, tell_misfit,
+                                        &(struct notice){subject->names, ret_notice}, &watch->told);
     if (error >= 0 && watch->is_strict && watch->told > 0)
         error = GOSSIP_ERR_PRUNED;
     watch->beyond = watch->is_strict ? 0 : gossip_last_delivery(subject->gossip);
@@ -262,7 +262,7 @@ static int overtake(struct api_stream *stream, struct text *ret_line)
         "pruned",
         has_missed_change(stream) && reader_check(watch->reader) >= 0 ? API_CHANGED
             ", by a cut or a floor; read them again, or use `gossip view`"
-        : reader_is_at_missed(watch->reader)
+        : reader_is_at_lost_write(watch->reader)
             ? "a fork has cut off a put before this watch had it; watch again from your cursor"
             : "events were pruned before this watch had them, by peers or by --store-max; read "
               "your values again, "
@@ -327,7 +327,7 @@ static int step(struct api_watch *watch, struct gossip_event *ret_event)
 {
     int found = reader_step(watch->reader, ret_event);
 
-    if (reader_is_at_missed(watch->reader) &&
+    if (reader_is_at_lost_write(watch->reader) &&
         ((watch->all && !watch->only_keyed) || ret_event->delivery <= watch->told ||
          ret_event->delivery <= watch->beyond))
         return gossip_reader_accept_loss(watch->reader);
@@ -397,7 +397,7 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
             return add_mark(watch, ret_line);
         found = step(watch, &event);
         stream->needs_from = host_reader_unread(watch->reader);
-        if (reader_is_at_missed(watch->reader) && watch->has_passed)
+        if (reader_is_at_lost_write(watch->reader) && watch->has_passed)
             return add_passed(watch, ret_line);
         if (found == GOSSIP_ERR_PRUNED)
             return overtake(stream, ret_line);

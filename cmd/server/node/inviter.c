@@ -234,7 +234,7 @@ static bool is_taken(struct admission *admission)
             strcmp(member.name, request->name) != 0)
             continue;
         error = member.is_self ? GOSSIP_ERR_EXISTS
-                               : expiry_free_name(admission->gossip, i, admission->cluster);
+                               : member_expiry_free_name(admission->gossip, i, admission->cluster);
         admission->is_postponed = error == GOSSIP_ERR_NOT_FOUND;
         if (error < 0)
             return true;

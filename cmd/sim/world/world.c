@@ -404,7 +404,7 @@ static void take_results(struct world_node *node)
     struct world *world = node->world;
     struct gossip_result result;
 
-    while (publication_pop_result(node->gossip, world_asker(world), &result) == 1) {
+    while (queue_pop_result(node->gossip, world_requester(world), &result) == 1) {
         struct publication_asked *asked = bring_forward(node, result.ticket);
 
         trace_number(&world->trace, result.dot.seq);
@@ -816,10 +816,10 @@ static bool ask(struct world_node *node, const struct gossip_publication *public
 
     if (node->state == WORLD_DOWN || world_stands_still(node->world))
         return false;
-    node->gossip->asker = world_asker(node->world);
+    node->gossip->requester = world_requester(node->world);
     error = publication ? gossip_publish_with(node->gossip, publication, ret_ticket)
                         : gossip_leave(node->gossip, ret_ticket);
-    node->gossip->asker = ASKER_PROGRAM;
+    node->gossip->requester = REQUESTER_PROGRAM;
     return error >= 0;
 }
 

@@ -8,7 +8,7 @@
 
 #include "cmd/base/allocate.h"
 #include "gossip/format/archive.h"
-#include "gossip/library/admit.h"
+#include "gossip/library/admin/admit.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
@@ -91,7 +91,7 @@ static void tell_eviction(struct world_node *node, const struct eviction *evicti
         return;
     /* A restore may have undone the renewal. The command brings it along with the key. */
     if (eviction->generation > gossip_generation(node->gossip) &&
-        service_take_cluster(node->gossip, world_newest_key(node->world)) < 0)
+        own_records_take_cluster(node->gossip, world_newest_key(node->world)) < 0)
         return;
     error = gossip_node_import(node->gossip->node, &block, &verdict);
     if (error < 0)

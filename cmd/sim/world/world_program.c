@@ -18,9 +18,9 @@ void world_set_program(struct world *world, const struct world_program *program)
     world->program = *program;
 }
 
-enum asker world_asker(const struct world *world)
+enum requester world_requester(const struct world *world)
 {
-    return world->program.start != NULL ? ASKER_SERVER : ASKER_PROGRAM;
+    return world->program.start != NULL ? REQUESTER_SERVER : REQUESTER_PROGRAM;
 }
 
 void world_wake_program(struct gossip_time *time, uint32_t ms)

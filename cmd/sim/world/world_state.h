@@ -262,7 +262,7 @@ void world_destroy_disk(struct world_node *node);
 int world_follow_events(struct world_node *node);
 
 /* Who the world is when it publishes. */
-enum asker world_asker(const struct world *world);
+enum requester world_requester(const struct world *world);
 
 /* world_server.c. world_open_server() fills in the options of a configured node, whose store is
  * open. *ret_without gets bits of enum without. The others do nothing at a bare node. world_serve()

@@ -171,7 +171,7 @@ static struct checker_request *find_requests(const struct world_node *node, size
             asked = asked->next;
         if (result->error != GOSSIP_OK || result->repeated)
             continue;
-        if (waiting->asker == ASKER_TTL)
+        if (waiting->requester == REQUESTER_TTL)
             *ROOM_ADD(requests, count, capacity) =
                 (struct checker_request){result->dot, .expired = waiting->terms->expires};
         else if (asked != NULL && asked->ticket == result->ticket &&

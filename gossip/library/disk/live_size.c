@@ -1,0 +1,152 @@
+#include "gossip/library/disk/live_size.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/floors/prune.h"
+#include "gossip/floors/reclaimable.h"
+#include "gossip/state/outbox.h"
+#include "gossip/values/kept.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
+
+enum {
+    READS_AT_ONCE = 64,
+    PAUSE_PERIODS = 5,
+    PAUSE_MS_A_READ = 2, /* So that counting takes about a hundredth of the time. */
+};
+
+/* Adds the size of a key's values. To save reads, each is assumed to be as large as the one that
+ * was read last. */
+static int add_key(struct gossip_node *node, const char *key, struct live_bytes *sum)
+{
+    struct siblings siblings = {.last.is_wanted = true};
+    int error = siblings_find(node, key, &node->have, &siblings);
+    size_t size = siblings.last.frame.fields_size;
+
+    for (size_t i = 0; i < siblings.count; i++) {
+        if (siblings.events[i].is_delete)
+            continue;
+        sum->bytes += prune_room_of(size + WEIGHT_OF_PROOF);
+        sum->growth += siblings.events[i].delivery != 0 ? WEIGHT_OF_PROOF : 0;
+    }
+    sum->reads++;
+    siblings_clear(&siblings);
+    /* An estimate can skip damage. A program that reads the key gets the error. */
+    return error == GOSSIP_ERR_DAMAGED ? GOSSIP_OK : error;
+}
+
+/* Each stage takes one step. It returns 1, or 0 at its end. */
+static int count_value(struct gossip_node *node, struct live_size *live_size)
+{
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    int result = key_index_next_key(node, live_size->after, live_size->so_far.reads > 0, key);
+
+    if (result <= 0)
+        return result;
+    memcpy(live_size->after, key, strlen(key) + 1);
+    result = add_key(node, key, &live_size->so_far);
+    return result < 0 ? result : 1;
+}
+
+static bool has_fork(const struct gossip_node *node)
+{
+    const struct author *author = node->authors.cut;
+
+    while (author != NULL && author->proof == NULL)
+        author = author->next_cut;
+    return author != NULL;
+}
+
+static bool is_of_fork(const struct gossip_node *node, const struct kept_event *kept)
+{
+    const struct author *author = authors_get(&node->authors, kept->excerpt.author);
+
+    if (author != NULL && author_is_contested(author, kept->excerpt.seq))
+        return !reclaimable_is_abandoned(node, author, kept->excerpt.seq);
+    return place_key(&kept->place)[0] == '\0';
+}
+
+/* Counts the next kept event that a fork has left. Copies stand under the empty key. Values behind
+ * a cut can have any key, so with a fork we go through all. */
+static int count_kept(struct gossip_node *node, struct live_size *live_size)
+{
+    struct kept_event kept = {.place = live_size->place};
+    int result =
+        node->floor.exists ? kept_next(kept_of(node), live_size->has_fork ? NULL : "", &kept) : 0;
+
+    if (result > 0 && is_of_fork(node, &kept))
+        live_size->so_far.forks += prune_room_of(kept.excerpt.frame.fields_size + WEIGHT_OF_PROOF);
+    live_size->so_far.reads += result > 0;
+    live_size->place = kept.place;
+    kept_event_clear(&kept);
+    return result == GOSSIP_ERR_DAMAGED ? 0 : result;
+}
+
+static int add_contested(void *context, const struct gossip_record *record)
+{
+    struct live_bytes *sum = context;
+
+    sum->forks += prune_room_of(record->as.event.body_size);
+    return 0;
+}
+
+static int count_contested(struct gossip_node *node, struct live_size *live_size)
+{
+    struct gossip_dot *dot = &live_size->dot;
+
+    for (; dot->author < node->authors.count; *dot = (struct gossip_dot){dot->author + 1, 0}) {
+        const struct author *author = node->authors.items[dot->author];
+        int error;
+
+        dot->seq = most(most(dot->seq, author->stored.floor) + 1, author->stored.cut);
+        if (author->proof == NULL || dot->seq > author->stored.have ||
+            reclaimable_is_abandoned(node, author, dot->seq))
+            continue;
+        live_size->so_far.reads++;
+        error = events_read(&node->contexts, dot->author, dot->seq, dot->seq, add_contested,
+                            &live_size->so_far);
+        return error < 0 && error != GOSSIP_ERR_DAMAGED ? error : 1;
+    }
+    return 0;
+}
+
+static uint64_t version_of(const struct gossip_node *node)
+{
+    return node->delivery + marks_version(&node->floor.marks) + node->floor.marks.taken +
+           node->stats.contested + reclaimable_revision(node);
+}
+
+int live_size_work(struct gossip_node *node, struct live_size *live_size)
+{
+    static int (*const stages[COUNT_DONE])(struct gossip_node *, struct live_size *) = {
+        [COUNT_VALUES] = count_value,
+        [COUNT_KEPT] = count_kept,
+        [COUNT_CONTESTED] = count_contested,
+    };
+    int result;
+
+    if (node->keys == NULL || live_size->due_ms > node->now_ms ||
+        (live_size->due_ms != 0 && live_size->version == version_of(node)))
+        return 0;
+    live_size->due_ms = 0;
+    if (live_size->so_far.reads == 0) {
+        live_size->version = version_of(node);
+        live_size->has_fork = has_fork(node);
+    }
+    result = key_index_prepare(node);
+    for (size_t i = 0; i < READS_AT_ONCE && result >= 0 && live_size->stage != COUNT_DONE; i++) {
+        result = stages[live_size->stage](node, live_size);
+        if (result == 0)
+            live_size->stage++;
+    }
+    if (result < 0)
+        return result == GOSSIP_ERR_INDEXING || result == GOSSIP_ERR_DAMAGED ? 0 : result;
+    if (live_size->stage != COUNT_DONE)
+        return 1;
+    *live_size = (struct live_size){.last = live_size->so_far,
+                                    .version = live_size->version,
+                                    .due_ms = node->now_ms + node_periods(node, PAUSE_PERIODS) +
+                                              PAUSE_MS_A_READ * live_size->so_far.reads};
+    return 0;
+}

@@ -1,0 +1,37 @@
+/*
+ * Finds the room that no pruning frees: what the present values take once they are below the floor,
+ * and what forks have left.
+ */
+#ifndef GOSSIP_LIVE_SIZE_H
+#define GOSSIP_LIVE_SIZE_H
+
+#include "gossip/values/kept.h"
+
+struct live_bytes {
+    uint64_t reads; /* How many keys and events the pass has read. */
+    uint64_t bytes;
+    /* The part of bytes that pruning has yet to add, since a kept value is larger than its
+     * event. */
+    uint64_t growth;
+    uint64_t forks; /* Bytes of contested events that wait for their author, and of kept copies. */
+};
+
+/* All zero: the first pass is due. */
+struct live_size {
+    struct live_bytes last; /* The result of the last complete pass. */
+    struct live_bytes so_far;
+    enum { COUNT_VALUES, COUNT_KEPT, COUNT_CONTESTED, COUNT_DONE } stage;
+    /* Where each stage goes on. */
+    char after[GOSSIP_VALUE_KEY_MAX + 1];
+    struct place place;
+    struct gossip_dot dot;
+    uint64_t version; /* Tells whether the store has changed since the pass began. */
+    bool has_fork;    /* Whether some author had forked when the pass began. */
+    uint64_t due_ms;  /* No pass begins before then; 0: one is under way. */
+};
+
+/* Looks at a few keys or events, if a pass is due. Returns 1 if more are left. Damaged data is
+ * skipped without an error. IO, NOMEM. */
+int live_size_work(struct gossip_node *node, struct live_size *live_size);
+
+#endif

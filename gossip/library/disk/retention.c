@@ -1,0 +1,234 @@
+#include "gossip/retention.h"
+
+#include "gossip/base/options.h"
+#include "gossip/floors/repack.h"
+#include "gossip/floors/floor_store.h"
+#include "gossip/floors/compaction.h"
+#include "gossip/floors/prune.h"
+#include "gossip/history/once.h"
+#include "gossip/library/reads/reader.h"
+#include "gossip/members/lacks.h"
+#include "gossip/membership.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/audit.h"
+#include "gossip/sync/gap.h"
+
+enum {
+    RETRY_MS = 60000,
+    /* The sizes of the structs in their first release, which are the least that a caller may
+     * pass. */
+    RETENTION_LEAST = offsetof(struct gossip_retention, prunes_unread) + sizeof(bool),
+    PRUNED_LEAST = offsetof(struct gossip_pruned, member) + sizeof(size_t),
+    FLOOR_LEAST = offsetof(struct gossip_floor, member) + sizeof(size_t),
+};
+
+bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention)
+{
+    return options_read(ret_retention, sizeof(*ret_retention), RETENTION_LEAST, given) &&
+           ret_retention->flags <= (GOSSIP_KEEP_AFTER_ARRIVAL | GOSSIP_PRUNE_STEADILY);
+}
+
+static bool may_sweep(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    /* We sweep even on a full disk if there is a reserve. The leftovers of a floor that did not fit
+     * may occupy the room that deletes need. */
+    return node->floor.marks.has_leftovers && !compaction_is_running(node) &&
+           !floor_is_taking(&node->floor) &&
+           (!node->space.is_read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
+           gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
+}
+
+static bool may_repack(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    return node->floor.repack != NULL && !node->floor.marks.has_leftovers &&
+           !floor_is_taking(&node->floor) && !node->space.is_read_only &&
+           gossip->options.transport != NULL;
+}
+
+bool retention_has_work(const struct gossip *gossip)
+{
+    return gap_has_work(gossip->node) || may_sweep(gossip) || may_repack(gossip) ||
+           room_has_work(gossip);
+}
+
+static int take_floor(struct gossip *gossip, struct gossip_notice *ret_notice)
+{
+    const struct take *take = gap_turning(gossip->node);
+    int result = take == NULL ? 0 : floor_export_work(gossip, take);
+
+    /* EXISTS means that the floor conflicts with our chain. gap_work() runs into the same error,
+     * and gives the floor up. */
+    if (result == 0 || (result == GOSSIP_ERR_EXISTS && gossip->floor_export.refused == 0))
+        return gap_work(gossip->node, ret_notice);
+    if (gossip->floor_export.refused == 0)
+        return result < 0 ? result : 0;
+    gap_postpone(gossip->node);
+    return 0;
+}
+
+int retention_work(struct gossip *gossip)
+{
+    struct gossip_node *node = gossip->node;
+    struct gossip_notice notice = {0};
+    bool is_floor = !audit_has_work(node) && gap_has_work(node);
+    int result = GOSSIP_OK;
+
+    if (audit_has_work(node))
+        result = audit_work(node, &notice);
+    else if (is_floor)
+        result = take_floor(gossip, &notice);
+    else if (may_sweep(gossip) && (result = floor_sweep(node)) >= 0)
+        room_note_freed(gossip);
+    else if (result >= 0 && may_repack(gossip))
+        result = repack_work(node);
+    if (!floor_is_taking(&node->floor))
+        floor_export_end(gossip);
+    if (result == GOSSIP_ERR_FULL) {
+        /* If gap_work() had no room, it has given the floor up already, and is_floor remembers
+         * that. */
+        is_floor = is_floor || floor_is_taking(&node->floor);
+        if (!is_floor)
+            gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
+        return service_fall_read_only(gossip, is_floor);
+    }
+    if (result <= 0)
+        return result < 0 ? result : room_work(gossip);
+    notice_push(gossip, &notice);
+    if (notice.kind != GOSSIP_NOTICE_FLOOR)
+        return GOSSIP_OK;
+    gossip->deadline_ms = 0;
+    gossip->room.wanted = gossip->room.floor_falls = 0;
+    return service_make_again(gossip);
+}
+
+/* Whether pruning must wait for a queued request with a once key. The request may repeat an earlier
+ * event, which must stay until the node has looked for it. If the requests are themselves waiting
+ * for room, that would be a deadlock, so we look at once. */
+static bool waits_with_once(const struct gossip *gossip)
+{
+    for (const struct publication *request = gossip->next; request != NULL;
+         request = request->next) {
+        struct gossip_input input = {.payload = request->payload,
+                                     .payload_size = request->size,
+                                     .terms = request->terms,
+                                     .once = request->payload + request->size,
+                                     .once_size = request->once_size};
+        struct once_event before;
+
+        if (request->once_size > 0 &&
+            (!room_is_awaited(gossip) || once_find(gossip->node, &input, &before) != 0))
+            return true;
+    }
+    return false;
+}
+
+bool retention_must_wait(const struct gossip *gossip, bool ignores_exports)
+{
+    return (gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms &&
+            !ignores_exports) ||
+           waits_with_once(gossip);
+}
+
+static int prune(struct gossip *gossip, struct gossip_retention *retention,
+                 struct gossip_pruned *pruned)
+{
+    struct gossip_time *time = gossip->options.time;
+    uint64_t arrived = UINT64_MAX;
+    /* A compaction takes room before it frees any. */
+    bool may_compact = (retention->flags & GOSSIP_PRUNE_STEADILY) != 0 && !gossip->read_only &&
+                       !gossip->room.is_full && !gossip->room.is_near;
+    int error = GOSSIP_OK;
+
+    if (retention->keep_ms > 0 && (retention->flags & GOSSIP_KEEP_AFTER_ARRIVAL) != 0)
+        error = arrivals_look(gossip->node, &gossip->arrivals, retention->keep_ms,
+                              time->ops->wall_ms(time), gossip->started_at, &arrived);
+    if (gossip->arrivals.jumped_ms > 0)
+        notice_push(gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLOCK_JUMPED,
+                                                    .number = gossip->arrivals.jumped_ms});
+    gossip->arrivals.jumped_ms = 0;
+    if (arrived < gossip->node->delivery &&
+        retention->keep_events < gossip->node->delivery - arrived)
+        retention->keep_events = gossip->node->delivery - arrived;
+    return error < 0 ? error
+                     : room_prune(gossip, retention, may_compact ? PRUNE_COMPACTING : 0, pruned);
+}
+
+int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
+                 struct gossip_pruned *ret_pruned)
+{
+    struct gossip_pruned pruned = {.size = ret_pruned != NULL ? ret_pruned->size : sizeof(pruned),
+                                   .kept = GOSSIP_KEPT_FOR_NOW};
+    struct gossip_node *node = gossip->node;
+    struct gossip_retention retention;
+    int error = node_keeps_events(node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
+
+    if (error < 0)
+        return error;
+    if (!retention_read(given, &retention) || pruned.size < PRUNED_LEAST ||
+        node->floor.table == NULL)
+        return GOSSIP_ERR_INVALID;
+    if (gossip->is_uncounted)
+        return GOSSIP_ERR_FULL;
+    if (!retention.prunes_unread &&
+        (retention.keep_from == 0 || retention.keep_from > gossip->after))
+        retention.keep_from = gossip->after + 1;
+    if (readers_first_needed(gossip) <
+        (retention.keep_from == 0 ? UINT64_MAX : retention.keep_from))
+        retention.keep_from = readers_first_needed(gossip);
+    if (!node->lasting.start.wants_receipts)
+        gossip_members_ask(gossip);
+    if (retention_must_wait(gossip, false))
+        pruned.kept = GOSSIP_KEPT_BUSY;
+    /* Prune only if nothing is unsaved. After gossip_evict(), for example, the node is ahead of its
+     * store until the next run. */
+    else if (node->step.is_taken || node->batch.record_count == 0)
+        error = prune(gossip, &retention, &pruned);
+    if (error < 0 && error != GOSSIP_ERR_FULL)
+        service_survive(gossip, error);
+    if (error >= 0 && ret_pruned != NULL)
+        options_write(ret_pruned, &pruned, sizeof(pruned));
+    return error;
+}
+
+int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
+{
+    const struct gossip_node *node = gossip->node;
+    struct gossip_floor floor = {
+        .size = ret_floor->size, .kept = node->floor.marks.kept, .taken = node->floor.marks.taken};
+    int error = floor.size < FLOOR_LEAST ? GOSSIP_ERR_INVALID : check_readable(gossip);
+
+    if (error < 0)
+        return error;
+    for (size_t i = 0; i < node->authors.count && node->floor.exists; i++)
+        floor.events += node->authors.items[i]->stored.floor;
+    for (size_t i = 0; i < node->peers.count && floor.gap != GOSSIP_GAP_TAKING; i++) {
+        enum gossip_gap gap = lacks_gap(node, node->peers.items[i]);
+
+        if (gap > floor.gap || gap == GOSSIP_GAP_TAKING) {
+            floor.gap = gap;
+            floor.member = i;
+        }
+    }
+    if (gossip->room.floor_falls >= ROOM_FLOOR_FALLS &&
+        (floor.gap == GOSSIP_GAP_WAITING || floor.gap == GOSSIP_GAP_TAKING))
+        floor.gap = GOSSIP_GAP_UNSAVED;
+    options_write(ret_floor, &floor, sizeof(floor));
+    return GOSSIP_OK;
+}
+
+int gossip_take_floor(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct gossip_node *node = gossip->node;
+    uint32_t peer = peers_find_key(&node->peers, key);
+    int error = check_readable(gossip);
+
+    if (error < 0)
+        return error;
+    gossip->deadline_ms = 0;
+    return peer != NO_PEER && gap_trust(node, node->peers.items[peer]) ? GOSSIP_OK
+                                                                       : GOSSIP_ERR_NOT_FOUND;
+}

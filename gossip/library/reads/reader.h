@@ -1,0 +1,49 @@
+/*
+ * What a reader consists of. Views build on it. host.h declares its steps.
+ */
+#ifndef GOSSIP_READS_READER_H
+#define GOSSIP_READS_READER_H
+
+#include "gossip/library/reads/lost_writes.h"
+#include "gossip/library/service.h"
+#include "gossip/library/reads/prefix_seek.h"
+
+struct gossip_reader {
+    struct gossip *gossip;      /* NULL after gossip_destroy(). */
+    struct gossip_reader *next; /* In gossip.readers. */
+    struct cursor cursor;
+    struct token claimed; /* The cursor that it was opened with. */
+    uint64_t after;       /* The delivery number of the last event that it has looked at. */
+    /* The delivery number of the last event shown. The program's saved cursor may end there. */
+    uint64_t shown;
+    /* The version of the floor at which we last checked that no unread event is pruned. */
+    uint64_t floor;
+    uint64_t keep_from;    /* Pruning keeps the events from this delivery number on. */
+    uint64_t keep_ms;      /* When keep_from stops holding pruning back. */
+    uint64_t runs;         /* gossip.runs when keep_from was set. */
+    bool is_of_view;       /* It has no use for notes.is_void, nor for replaced puts. */
+    bool is_at_lost_write; /* The event in copy stands for a write that it has missed. */
+    struct read_originals originals;
+    struct prefix_seek seek;
+    bool prefetches; /* Its view is listing, and is the one that may take the memory for that. */
+    struct event_copy copy;
+    struct gossip_vclock clock;
+    struct event_notes notes;
+    char *text; /* A buffer for the text of a cursor of up to cursor_authors authors. */
+    size_t cursor_authors;
+};
+
+/* The first delivery number that a reader or view needs; UINT64_MAX: none. */
+uint64_t readers_first_needed(const struct gossip *gossip);
+
+/* Sets clock to the events that the reader has passed. NOMEM. */
+int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock);
+
+/* Makes values_go_to() show the values as of those events. NOMEM. */
+int values_set_back(struct gossip_values *values, const struct gossip_reader *reader);
+
+/* Like values_go_on() for a sorted listing, but faster for a long one (values/prefetch.h). It takes
+ * some megabytes, and stops at steps that show nothing. */
+int values_go_on_prefetching(struct gossip_values *values);
+
+#endif

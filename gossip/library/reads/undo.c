@@ -1,0 +1,241 @@
+#include "gossip/library/reads/undo.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/library/reads/reader.h"
+#include "gossip/library/reads/undo_forks.h"
+#include "gossip/sync/audit.h"
+#include "gossip/values/key_index.h"
+
+struct undo {
+    struct gossip *gossip;
+    struct undo_range range;
+    uint64_t next;     /* The event to look at next. */
+    uint64_t revision; /* As of values_revision(), at the opening. */
+    char prefix[GOSSIP_VALUE_KEY_MAX + 1];
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct undo_forks *forks;
+    struct gossip_values *now;
+    struct gossip_values *old;
+};
+
+void undo_close(struct undo *undo)
+{
+    if (undo == NULL)
+        return;
+    undo_forks_close(undo->forks);
+    gossip_values_close(undo->now);
+    gossip_values_close(undo->old);
+    free(undo);
+}
+
+static enum undo_obstacle obstacle_of(const struct gossip_node *node, struct undo_range range)
+{
+    const struct author *author = node->authors.items[range.author];
+
+    if (author_is_contested(author, range.last))
+        return UNDO_CONTESTED;
+    if (range.last > author->stored.have)
+        return UNDO_MISSING;
+    return range.first <= author->stored.floor ? UNDO_PRUNED : UNDO_POSSIBLE;
+}
+
+/* Both readings begin at some key. Each step moves them to its own. */
+static int open_readings(struct undo *undo)
+{
+    struct gossip_query query = {.size = sizeof(query), .key = "-"};
+    struct gossip_vclock before = {0};
+    int error = gossip_values_open(undo->gossip, &query, &undo->old);
+
+    query.with_deletes = true;
+    if (error >= 0)
+        error = gossip_values_open(undo->gossip, &query, &undo->now);
+    if (error >= 0)
+        error = gossip_vclock_copy(&before, &undo->gossip->node->have);
+    if (error >= 0)
+        error = gossip_vclock_set(&before, undo->range.author, undo->range.first - 1);
+    if (error >= 0)
+        error = values_read_as_of(undo->old, &before);
+    gossip_vclock_clear(&before);
+    return error;
+}
+
+int undo_open(struct gossip *gossip, struct undo_range range, const char *prefix,
+              struct undo **ret_undo)
+{
+    struct undo *undo = malloc(sizeof(*undo));
+    int result;
+
+    assert(range.first > 0 && range.first <= range.last && strlen(prefix) <= GOSSIP_VALUE_KEY_MAX);
+    if (undo == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *undo = (struct undo){
+        .gossip = gossip, .range = range, .next = range.first, .revision = values_revision(gossip)};
+    memcpy(undo->prefix, prefix, strlen(prefix) + 1);
+    result = open_readings(undo);
+    if (result >= 0)
+        result = (int)obstacle_of(gossip->node, range);
+    if (result == UNDO_POSSIBLE)
+        result = undo_forks_open(gossip->node, range, &undo->forks);
+    if (result == UNDO_POSSIBLE)
+        *ret_undo = undo;
+    else
+        undo_close(undo);
+    return result;
+}
+
+bool undo_may_lack(const struct undo *undo)
+{
+    return audit_is_needed(undo->gossip->node);
+}
+
+static bool is_in_range(const struct undo *undo, struct gossip_dot dot)
+{
+    return dot.author == undo->range.author && dot.seq >= undo->range.first &&
+           dot.seq <= undo->range.last;
+}
+
+/* What the key has now. */
+struct present {
+    bool has_range;   /* A put or delete of the range. */
+    bool has_outside; /* A value from outside of it. */
+};
+
+static int read_present(struct undo *undo, struct present *present)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    int found = values_go_to(undo->now, undo->key, 0);
+
+    while (found >= 0 && (found = gossip_values_next(undo->now, &value)) > 0) {
+        if (is_in_range(undo, value.dot))
+            present->has_range = true;
+        else if (value.data != NULL)
+            present->has_outside = true;
+    }
+    return found;
+}
+
+/* Whether the key has just this value now, or none if its count is 0. Returns 1 or 0. */
+static int is_same_now(struct undo *undo, const struct gossip_value *old)
+{
+    struct gossip_value now = {.size = sizeof(now)};
+    int found;
+
+    values_rewind(undo->now);
+    do
+        found = gossip_values_next(undo->now, &now);
+    while (found > 0 && now.data == NULL);
+    if (found <= 0)
+        return found < 0 ? found : old->count == 0;
+    return now.count == 1 && old->count == 1 && now.ttl_ms == 0 &&
+           now.data_size == old->data_size && memcmp(now.data, old->data, old->data_size) == 0;
+}
+
+/* Returns the verdict for a key whose values all come from the range. */
+static int judge_old(struct undo *undo)
+{
+    struct gossip_value old = {.size = sizeof(old)};
+    int result = values_go_to(undo->old, undo->key, 0);
+
+    if (result >= 0)
+        result = gossip_values_next(undo->old, &old);
+    if (result < 0)
+        return result;
+    if (old.count > 1)
+        return UNDO_CONFLICT;
+    if (old.ttl_ms > 0)
+        return UNDO_EXPIRING;
+    if (old.count == 0 && undo_may_lack(undo))
+        return UNDO_UNKNOWN;
+    result = is_same_now(undo, &old);
+    if (result != 0)
+        return result < 0 ? result : UNDO_SAME;
+    return old.count > 0 ? UNDO_PUT : UNDO_DELETE;
+}
+
+/* is_written_later: the author has written the key again after the range. "Old" leaves that write
+ * out too, and so would be wrong. */
+static int judge(struct undo *undo, bool is_written_later, struct undo_step *step)
+{
+    struct present present = {0};
+    int result = read_present(undo, &present);
+
+    if (result < 0)
+        return result;
+    if (!present.has_range) {
+        result = UNDO_REPLACED;
+    } else if (present.has_outside || is_written_later) {
+        result = UNDO_CHANGED;
+    } else if (undo_forks_hide(undo->forks, undo->key)) {
+        result = UNDO_HIDDEN;
+    } else {
+        result = judge_old(undo);
+        values_rewind(undo->old);
+        step->old = undo->old;
+    }
+    if (result < 0)
+        return result;
+    step->key = values_rewind(undo->now);
+    step->now = undo->now;
+    step->verdict = (enum undo_verdict)result;
+    return GOSSIP_OK;
+}
+
+/* Lowers *seq to the author's last write of the key up to there. There must be one. */
+static int find_last_write(struct undo *undo, uint64_t *seq)
+{
+    struct gossip_dot dot = {undo->range.author, *seq};
+    int found = key_index_next_event(undo->gossip->node, undo->key, dot, &dot);
+
+    if (found < 0)
+        return found;
+    *seq = dot.seq;
+    return found > 0 && dot.author == undo->range.author ? GOSSIP_OK : GOSSIP_ERR_DAMAGED;
+}
+
+/* A key is judged at its last event in the range, so that no list of keys is needed. */
+static int look_at_next(struct undo *undo, struct undo_step *step)
+{
+    uint64_t last = gossip_vclock_get(&undo->gossip->node->have, undo->range.author);
+    int result = gossip_event_key(undo->gossip, (struct gossip_dot){undo->range.author, undo->next},
+                                  undo->key);
+    bool is_written_later;
+
+    if (result <= 0 || strncmp(undo->key, undo->prefix, strlen(undo->prefix)) != 0)
+        return result;
+    result = find_last_write(undo, &last);
+    is_written_later = last > undo->range.last;
+    if (result >= 0 && is_written_later) {
+        last = undo->range.last;
+        result = find_last_write(undo, &last);
+    }
+    return result < 0 || last != undo->next ? result : judge(undo, is_written_later, step);
+}
+
+int undo_next(struct undo *undo, struct undo_step *ret_step)
+{
+    struct gossip_node *node = undo->gossip->node;
+    struct undo_step step = {0};
+    int result = check_readable(undo->gossip);
+
+    if (result >= 0)
+        result = key_index_prepare(node);
+    if (result < 0)
+        return result;
+    if (obstacle_of(node, undo->range) != UNDO_POSSIBLE ||
+        values_revision(undo->gossip) != undo->revision)
+        return GOSSIP_ERR_PRUNED;
+    if (undo->next > undo->range.last)
+        return 0;
+    result = undo_forks_read(node, undo->forks);
+    if (result == 0) {
+        result = look_at_next(undo, &step);
+        undo->next += result >= 0;
+    }
+    if (result < 0)
+        return result;
+    *ret_step = step;
+    return 1;
+}

@@ -1,0 +1,378 @@
+/*
+ * The queue of publications: they are checked and copied, wait for a batch, and become results.
+ */
+#include "gossip/library/service.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/options.h"
+#include "gossip/library/writes/completion.h"
+#include "gossip/sync/leaving.h"
+#include "gossip/values.h"
+#include "gossip/membership.h"
+
+enum {
+    /* These two limits hold for each share: the program, or one socket. */
+    WAITING_MAX = 65536,
+    WAITING_BYTES_MAX = 64 << 20,
+    TIMEOUT_MS = 10000,
+    TIMEOUT_MAX_MS = 86400000,
+    /* The size of the struct in its first release, which is the least that a caller may pass. */
+    PUBLICATION_LEAST = offsetof(struct gossip_publication, context) + sizeof(const char *),
+};
+
+static void publication_destroy(struct publication *publication)
+{
+    if (publication->terms != NULL) {
+        token_clear(&publication->terms->seen);
+        token_clear(&publication->terms->context);
+        free(publication->terms);
+    }
+    completion_release(publication->completion);
+    free(publication);
+}
+
+static void destroy_list(struct publication *first)
+{
+    while (first != NULL) {
+        struct publication *publication = first;
+
+        first = publication->next;
+        publication_destroy(publication);
+    }
+}
+
+void queue_clear(struct gossip *gossip)
+{
+    destroy_list(gossip->first);
+    destroy_list(gossip->unconfirmed.first);
+    destroy_list(gossip->results[REQUESTER_PROGRAM].first);
+    destroy_list(gossip->results[REQUESTER_SERVER].first);
+}
+
+/* What a publication counts towards WAITING_BYTES_MAX. */
+static size_t bytes_of(const struct publication *publication)
+{
+    const struct publish_terms *terms = publication->terms;
+    size_t entries = terms == NULL ? 0 : terms->seen.count + terms->context.count;
+
+    return publication->size + entries * sizeof(struct token_entry);
+}
+
+static bool condition_fits(const struct gossip_publication *given)
+{
+    if (given->condition == GOSSIP_ALWAYS)
+        return true;
+    if (given->key == NULL || given->seen != NULL || given->fails_over)
+        return false;
+    if (given->condition == GOSSIP_IF_ABSENT)
+        return given->context == NULL && !given->deletes;
+    return given->condition == GOSSIP_IF_UNCHANGED && given->context != NULL;
+}
+
+static int check(const struct gossip *gossip, const struct gossip_publication *given)
+{
+    unsigned abilities = gossip->options.store->ops->abilities;
+
+    if (given->once_size > GOSSIP_ONCE_MAX || (given->once == NULL) != (given->once_size == 0) ||
+        (given->data_size > 0 && given->deletes) || given->ttl_ms > GOSSIP_TTL_MAX_MS ||
+        given->timeout_ms > TIMEOUT_MAX_MS || !condition_fits(given) ||
+        (given->ttl_ms > 0 && (given->key == NULL || given->deletes)))
+        return GOSSIP_ERR_INVALID;
+    if (given->key == NULL ? given->deletes || given->context != NULL
+                           : !key_is_valid(given->key, strlen(given->key)))
+        return GOSSIP_ERR_INVALID;
+    if ((abilities & GOSSIP_STORE_EVENTS) == 0)
+        return GOSSIP_ERR_OBSERVER;
+    if ((given->once != NULL && (abilities & GOSSIP_STORE_ONCE) == 0) ||
+        (given->key != NULL && gossip->options.table == NULL))
+        return GOSSIP_ERR_INVALID;
+    if (given->data_size > gossip->options.payload_max ||
+        gossip->shares[gossip->share].waiting == WAITING_MAX ||
+        (given->received_by > 0 && unconfirmed_is_full(gossip)))
+        return GOSSIP_ERR_LIMIT;
+    return given->data_size > 0 && given->data == NULL ? GOSSIP_ERR_INVALID : GOSSIP_OK;
+}
+
+static int read_terms(const struct gossip *gossip, const struct gossip_publication *given,
+                      struct publication *publication)
+{
+    const uint8_t *cluster = gossip_identity_cluster(gossip->options.identity);
+    struct publish_terms *terms = malloc(sizeof(*terms));
+    int error = GOSSIP_OK;
+
+    if (terms == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *terms = (struct publish_terms){.deletes = given->deletes,
+                                    .ttl_ms = given->ttl_ms,
+                                    .fails_over = given->fails_over,
+                                    .is_conditional = given->condition != GOSSIP_ALWAYS,
+                                    .has_seen = given->seen != NULL,
+                                    .has_context = given->context != NULL};
+    publication->terms = terms;
+    if (given->key != NULL)
+        memcpy(terms->key, given->key, strlen(given->key) + 1);
+    if (terms->has_seen)
+        error = token_decode(TOKEN_CURSOR, cluster, given->seen, &terms->seen, NULL);
+    if (error >= 0 && terms->has_context)
+        error = token_decode(TOKEN_CONTEXT, cluster, given->context, &terms->context, NULL);
+    return error;
+}
+
+static bool is_leaving(const struct publication *publication)
+{
+    return publication != NULL && publication->terms != NULL && publication->terms->leaves;
+}
+
+static void append(struct gossip *gossip, struct publication *publication)
+{
+    if (gossip->last == NULL)
+        gossip->first = publication;
+    else
+        gossip->last->next = publication;
+    gossip->last = publication;
+    if (gossip->next == NULL)
+        gossip->next = publication;
+    gossip->leavings += is_leaving(publication);
+    gossip->waiting++;
+    gossip->shares[publication->share].waiting++;
+    gossip->shares[publication->share].bytes += bytes_of(publication);
+    gossip->shares[publication->share].unconfirmed += publication->received_by > 0;
+}
+
+/* Removes a publication from the queue. before is the one in front of it, or NULL. */
+static void take_out(struct gossip *gossip, struct publication *before,
+                     struct publication *publication)
+{
+    *(before == NULL ? &gossip->first : &before->next) = publication->next;
+    if (gossip->last == publication)
+        gossip->last = before;
+    gossip->leavings -= is_leaving(publication);
+    gossip->waiting--;
+    gossip->shares[publication->share].waiting--;
+    gossip->shares[publication->share].bytes -= bytes_of(publication);
+}
+
+static int publish(struct gossip *gossip, const struct gossip_publication *given, bool leaves,
+                   uint64_t *ret_ticket)
+{
+    struct publication *publication;
+    int error = check_usable(gossip);
+
+    if (error >= 0)
+        error = check(gossip, given);
+    if (error < 0)
+        return error;
+    publication = malloc(sizeof(*publication) + given->data_size + given->once_size);
+    if (publication == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *publication =
+        (struct publication){.requester = gossip->requester,
+                             .share = gossip->share,
+                             .received_by = given->received_by,
+                             .timeout_ms = given->timeout_ms > 0 ? given->timeout_ms : TIMEOUT_MS,
+                             .size = given->data_size,
+                             .once_size = given->once_size};
+    if (given->key != NULL || given->seen != NULL || leaves)
+        error = read_terms(gossip, given, publication);
+    if (error >= 0 && leaves)
+        publication->terms->leaves = true;
+    if (error >= 0 &&
+        gossip->shares[gossip->share].bytes + bytes_of(publication) > WAITING_BYTES_MAX)
+        error = GOSSIP_ERR_LIMIT;
+    if (error < 0) {
+        publication_destroy(publication);
+        return error;
+    }
+    if (given->data != NULL)
+        memcpy(publication->payload, given->data, given->data_size);
+    if (given->once != NULL)
+        memcpy(publication->payload + given->data_size, given->once, given->once_size);
+    publication->result.ticket = ++gossip->ticket;
+    append(gossip, publication);
+    if (ret_ticket != NULL)
+        *ret_ticket = publication->result.ticket;
+    return GOSSIP_OK;
+}
+
+int gossip_publish(struct gossip *gossip, const void *data, size_t size, uint64_t *ret_ticket)
+{
+    return publish(gossip, &(struct gossip_publication){.data = data, .data_size = size}, false,
+                   ret_ticket);
+}
+
+int gossip_publish_once(struct gossip *gossip, const void *data, size_t size, const void *once,
+                        size_t once_size, uint64_t *ret_ticket)
+{
+    const struct gossip_publication publication = {
+        .data = data, .data_size = size, .once = once, .once_size = once_size};
+
+    return once_size == 0 ? GOSSIP_ERR_INVALID : publish(gossip, &publication, false, ret_ticket);
+}
+
+int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *given,
+                        uint64_t *ret_ticket)
+{
+    struct gossip_publication publication;
+
+    if (!options_read(&publication, sizeof(publication), PUBLICATION_LEAST, given))
+        return GOSSIP_ERR_INVALID;
+    return publish(gossip, &publication, false, ret_ticket);
+}
+
+int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket)
+{
+    return publish(gossip, &(struct gossip_publication){0}, true, ret_ticket);
+}
+
+bool host_is_leaving(const struct gossip *gossip)
+{
+    return gossip->leavings > 0 && !gossip->node->has_left;
+}
+
+bool queue_awaits_mending(const struct gossip *gossip)
+{
+    return is_leaving(gossip->next) && gossip->options.transport != NULL &&
+           !leaving_may_begin(gossip->node);
+}
+
+/* Whether a publication may pass a request to leave that is waiting in the queue. The program's
+ * publications may not pass its own request, because gossip_result_pop() promises results in order.
+ * Call this for each publication in turn; *is_ordered begins as false. */
+static bool may_overtake(const struct publication *publication, bool *is_ordered)
+{
+    bool is_programs = publication->requester == REQUESTER_PROGRAM;
+
+    *is_ordered |= is_programs && is_leaving(publication);
+    return !is_leaving(publication) && !(is_programs && *is_ordered);
+}
+
+bool queue_can_overtake(const struct gossip *gossip)
+{
+    bool is_ordered = false;
+
+    if (gossip->first != gossip->next || !queue_awaits_mending(gossip))
+        return false;
+    for (const struct publication *at = gossip->first; at != NULL; at = at->next) {
+        if (may_overtake(at, &is_ordered))
+            return true;
+    }
+    return false;
+}
+
+void queue_overtake(struct gossip *gossip)
+{
+    struct publication *staying = NULL;
+    struct publication **staying_end = &staying;
+    struct publication **front_end = &gossip->first;
+    bool is_ordered = false;
+
+    for (struct publication *at = gossip->first; at != NULL; at = at->next) {
+        if (may_overtake(at, &is_ordered)) {
+            at->follows_leaving = true;
+            *front_end = at;
+            front_end = &at->next;
+        } else {
+            gossip->last = *staying_end = at;
+            staying_end = &at->next;
+        }
+    }
+    *staying_end = NULL;
+    *front_end = staying;
+    gossip->next = gossip->first;
+}
+
+int queue_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,
+                 uint64_t ttl_ms)
+{
+    uint64_t ticket;
+    int error =
+        publish(gossip, &(struct gossip_publication){.key = key, .deletes = true}, false, &ticket);
+
+    if (error < 0)
+        return error;
+    gossip->last->requester = REQUESTER_TTL;
+    gossip->last->terms->expires = dot;
+    gossip->last->terms->expires_tag = tag;
+    gossip->last->terms->ttl_ms = ttl_ms;
+    return GOSSIP_OK;
+}
+
+void queue_hand_out(struct gossip *gossip, struct publication *publication)
+{
+    struct results *results = &gossip->results[publication->requester];
+
+    gossip->shares[publication->share].unconfirmed -= publication->received_by > 0;
+    completion_note(publication->completion, &publication->result, publication->result.error);
+    publication->next = NULL;
+    *(results->last == NULL ? &results->first : &results->last->next) = publication;
+    results->last = publication;
+}
+
+bool queue_begin_next(struct gossip *gossip)
+{
+    struct publication *next = gossip->next;
+    struct publication *before = NULL;
+
+    if (completion_begin(next->completion))
+        return true;
+    for (struct publication *at = gossip->first; at != next; at = at->next)
+        before = at;
+    gossip->next = next->next;
+    take_out(gossip, before, next);
+    next->result.error = GOSSIP_ERR_STOPPED;
+    queue_hand_out(gossip, next);
+    return false;
+}
+
+void queue_finish_first(struct gossip *gossip, const struct gossip_result *result)
+{
+    struct publication *publication = gossip->first;
+
+    take_out(gossip, NULL, publication);
+    assert(publication->result.ticket == result->ticket);
+    if (publication->requester == REQUESTER_TTL) {
+        ttl_note_result(gossip, publication->terms, result->error);
+        publication_destroy(publication);
+        return;
+    }
+    publication->result = *result;
+    if (result->error < 0 || publication->received_by == 0) {
+        queue_hand_out(gossip, publication);
+        return;
+    }
+    completion_note(publication->completion, result, GOSSIP_ERR_UNCONFIRMED);
+    unconfirmed_add(gossip, publication);
+}
+
+void queue_stop(struct gossip *gossip)
+{
+    gossip->next = NULL;
+    while (gossip->first != NULL)
+        queue_finish_first(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
+                                                           .error = GOSSIP_ERR_STOPPED});
+}
+
+int queue_pop_result(struct gossip *gossip, enum requester requester,
+                     struct gossip_result *ret_result)
+{
+    struct results *results = &gossip->results[requester];
+    struct publication *first = results->first;
+
+    if (first == NULL)
+        return 0;
+    if (ret_result != NULL)
+        *ret_result = first->result;
+    results->first = first->next;
+    if (results->first == NULL)
+        results->last = NULL;
+    publication_destroy(first);
+    return 1;
+}
+
+int gossip_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
+{
+    return queue_pop_result(gossip, REQUESTER_PROGRAM, ret_result);
+}
