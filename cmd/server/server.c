@@ -269,7 +269,7 @@ static int open_gossip(struct gossip_server *server, const struct node_options *
         directory_start(server->directory.path, node, &complaint, &server->saver, &server->gossip);
     if (error >= 0) {
         inviter_lend_key(server->inviter, server->gossip);
-        service_switch_off(server->gossip, options->without);
+        host_switch_off(server->gossip, options->without);
     }
     return complain_of(error, &complaint);
 }

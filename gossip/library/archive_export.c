@@ -3,7 +3,7 @@
  * the order in which this node delivered the last event of each run; then the authors without
  * events that count.
  */
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 #include "gossip/library/archive_floor.h"
 
+#include "gossip/library/indexing.h"
 #include "gossip/state/outbox.h"
 #include "gossip/base/options.h"
 
@@ -72,7 +73,7 @@ static int count_dropped(struct floor_import *import)
         error = floor_export_find_dropped(import->gossip->node, import->take, &query, count_one,
                                           &import->told.dropped);
         if (error == GOSSIP_ERR_INDEXING)
-            error = service_complete_index(import->gossip);
+            error = indexing_complete(import->gossip);
     }
     return error;
 }

@@ -1,10 +1,14 @@
 /*
  * Imports archives: gives the records and runs to the node, which judges them like those of peers.
  */
+#include "gossip/library/archive_import.h"
+
 #include "gossip/library/archive_floor.h"
 
 #include <assert.h>
 #include <string.h>
+
+#include "gossip/library/indexing.h"
 
 int import_commit(struct gossip *gossip)
 {
@@ -21,7 +25,7 @@ int import_commit(struct gossip *gossip)
     if (error >= 0 && !is_told)
         notices_push_taken_back(gossip, &effects);
     if (error >= 0 && effects.record_count > 0)
-        error = service_complete_index(gossip);
+        error = indexing_complete(gossip);
     if (error < 0)
         gossip->failed = error; /* The node may be ahead of its store, and cannot be used. */
     return error;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/history/first_epoch.h"
 #include "gossip/members/members.h"
 

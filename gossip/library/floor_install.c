@@ -1,5 +1,7 @@
 #include "gossip/library/floor_install.h"
 
+#include "gossip/library/archive_import.h"
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 
@@ -59,7 +61,7 @@ int floor_install_close(struct gossip *gossip, struct take *take, int error)
 {
     take_destroy(gossip->node, take);
     if (gossip->failed == GOSSIP_OK)
-        gossip->failed = service_make_again(gossip);
+        gossip->failed = rebuild_node(gossip);
     /* Do not repair forks yet. The events above the floor are imported next, and may contain the
      * copies that seem to be missing. */
     gossip->node->reissue.is_due = false;

@@ -6,7 +6,7 @@
 #define GOSSIP_FLOOR_INSTALL_H
 
 #include "gossip/floors/take.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 /* Opens a batch, unless one is open, so that the node may be changed. */
 int floor_install_step(struct gossip *gossip);

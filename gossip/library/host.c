@@ -14,6 +14,29 @@
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
 
+void host_switch_off(struct gossip *gossip, unsigned without)
+{
+    gossip->node->lasting.without = without;
+}
+
+int host_found_cluster(struct gossip *gossip)
+{
+    struct gossip_store *store = gossip->options.store;
+    const struct gossip_record record = readiness_become_founder(gossip->node);
+
+    return store->ops->save(store, &record, 1);
+}
+
+int host_save(struct gossip *gossip)
+{
+    uint64_t full_saves = gossip->full_saves;
+    int error = gossip_run(gossip);
+
+    if (error >= 0)
+        error = check_reserve(gossip);
+    return error >= 0 && gossip->full_saves != full_saves ? GOSSIP_ERR_FULL : error;
+}
+
 int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
 {
     return notices_pop(gossip->logged, ret_notice);

@@ -21,7 +21,7 @@
 /* ---- Running a node. ---- */
 
 /* For experiments. without has bits of enum without. */
-void service_switch_off(struct gossip *gossip, unsigned without);
+void host_switch_off(struct gossip *gossip, unsigned without);
 
 /* Whether the node's data may be shown. Returns an error after a failed commit, whose outcome is
  * unknown, and while the node must be made again. */
@@ -29,7 +29,7 @@ int check_readable(const struct gossip *gossip);
 
 /* Runs the node. Returns OK only if all that it was given is saved; else FULL, NOMEM, or an error
  * of gossip_run(). */
-int service_save(struct gossip *gossip);
+int host_save(struct gossip *gossip);
 
 /* Gives the server its own queue of notices, which begins with those that wait. NOMEM. */
 int notices_copy_from_now(struct gossip *gossip);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 struct text_notice {
     struct text_notice *next;
@@ -58,6 +58,11 @@ void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice,
 void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
 {
     notice_push_text(gossip, notice, NULL);
+}
+
+void notice_push_kind(struct gossip *gossip, enum gossip_notice_kind kind)
+{
+    notice_push(gossip, &(struct gossip_notice){.kind = kind});
 }
 
 void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects)

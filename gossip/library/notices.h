@@ -24,7 +24,9 @@ struct notices {
 
 void notices_clear(struct notices *notices);
 
-/* Add a notice, one with a text (NULL: none), or all of a batch. */
+/* Add a notice of which only the kind matters, a whole one, one with a text (NULL: none), or all of
+ * a batch. */
+void notice_push_kind(struct gossip *gossip, enum gossip_notice_kind kind);
 void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
 void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text);
 void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects);

@@ -3,7 +3,7 @@
  * has been shown, the one with the least (hlc, author id, seq) comes next. So the order depends
  * only on the set of events. Only one event of each author is in memory.
  */
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -54,7 +54,7 @@ static int save(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
     if (error < 0)
         return error;
     hex_write_after(prefix, hash, GOSSIP_HASH_SIZE, name);
-    error = store_save_number(gossip->options.store, name, 1);
+    error = handle_save_number(gossip->options.store, name, 1);
     /* If the disk is full, only this run skips the event, and a later one has to find it out
      * again. */
     return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;

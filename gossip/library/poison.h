@@ -10,7 +10,7 @@
 #ifndef GOSSIP_POISON_H
 #define GOSSIP_POISON_H
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 /* Loads what the store knows, and counts the end of the last process. IO, DAMAGED, NOMEM. */
 int poison_start(struct gossip *gossip);

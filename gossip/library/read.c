@@ -1,191 +1,16 @@
 /*
  * What a program can read from a node: events, clocks, relations, peers, figures.
  */
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "gossip/base/builtin_store.h"
 #include "gossip/floors/floor_store.h"
-#include "gossip/library/reads/consumer.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/members/presence.h"
-#include "gossip/state/museum.h"
-#include "gossip/library/poison.h"
 #include "gossip/format/proof.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
-
-int check_usable(const struct gossip *gossip)
-{
-    return gossip->failed < 0 ? gossip->failed : builtin_store_check_process(gossip->options.store);
-}
-
-int check_readable(const struct gossip *gossip)
-{
-    int error = check_usable(gossip);
-
-    return error >= 0 && gossip->is_stale ? GOSSIP_ERR_NOMEM : error;
-}
-
-int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record)
-{
-    if (copy->capacity < record->body_size) {
-        uint8_t *memory = realloc(copy->memory, record->body_size);
-
-        if (memory == NULL)
-            return GOSSIP_ERR_NOMEM;
-        copy->memory = memory;
-        copy->capacity = record->body_size;
-    }
-    copy->record = *record;
-    if (record->body_size > 0)
-        memcpy(copy->memory, record->body, record->body_size);
-    copy->record.body = copy->memory;
-    copy->record.context = NULL;
-    copy->record.context_size = 0;
-    if (record->seal != NULL) {
-        memcpy(copy->seal, record->seal, sizeof(copy->seal));
-        copy->record.seal = copy->seal;
-    }
-    return GOSSIP_OK;
-}
-
-void event_copy_clear(struct event_copy *copy)
-{
-    free(copy->memory);
-    memset(copy, 0, sizeof(*copy));
-}
-
-int event_show(struct gossip *gossip, const struct event_copy *copy, struct gossip_vclock *clock,
-               struct gossip_event *ret_event)
-{
-    const struct gossip_event_record *record = &copy->record;
-    const struct gossip_vclock *context;
-    struct gossip_event event = {.delivery = record->delivery,
-                                 .dot = {record->author, record->seq}};
-    struct frame frame;
-    int error;
-
-    if (!frame_read(record->body, record->body_size, &frame))
-        return GOSSIP_ERR_DAMAGED;
-    error = context_of_record(&gossip->node->contexts, record, &context);
-    if (error >= 0)
-        error = gossip_vclock_copy(clock, context);
-    if (error >= 0)
-        error = gossip_vclock_set(clock, record->author, record->seq);
-    if (MUSEUM(TICK_ON_MERGE) && error >= 0)
-        error = gossip_vclock_set(clock, record->author,
-                                  record->seq + gossip_vclock_get(context, record->author));
-    if (error < 0)
-        return error;
-    event.kind = frame.kind;
-    event.hlc = frame.hlc;
-    event.time_ms = frame_time_ms(&frame);
-    event.clock = clock;
-    event.hash = record->hash;
-    event.contested = author_is_contested(gossip->node->authors.items[record->author], record->seq);
-    supersedes_find(&frame, &event.supersedes);
-    if (!payload_find(&frame, &event.data, &event.size)) {
-        event.data = NULL;
-        event.size = 0;
-    }
-    if (ret_event != NULL)
-        *ret_event = event;
-    return GOSSIP_OK;
-}
-
-static int take_one(void *context, const struct gossip_record *record)
-{
-    int error = record->as.event.is_damaged ? GOSSIP_ERR_DAMAGED
-                                            : event_copy_take(context, &record->as.event);
-
-    return error < 0 ? error : 1;
-}
-
-static void tell_poison(struct gossip *gossip, struct gossip_dot dot)
-{
-    struct gossip_notice notice = {.kind = GOSSIP_NOTICE_POISON, .dot = dot};
-    const struct certificate *certificate =
-        members_certificate(gossip->node, gossip->node->authors.items[dot.author]->stored.key);
-
-    if (certificate != NULL)
-        memcpy(notice.name, certificate->name, sizeof(notice.name));
-    notice_push(gossip, &notice);
-}
-
-bool event_is_for_applications(const struct gossip_event *event)
-{
-    return event->kind != GOSSIP_EVENT_CONTEXT && event->kind != GOSSIP_EVENT_EPOCH_OPEN &&
-           event->kind != GOSSIP_EVENT_LEAVE && !event->contested;
-}
-
-int event_copy_after(struct gossip *gossip, uint64_t after, struct event_copy *copy)
-{
-    return events_follow(&gossip->node->contexts, floor_skip_leftovers(gossip->node, after),
-                         take_one, copy);
-}
-
-static void pass(struct gossip *gossip, const struct gossip_event *event)
-{
-    gossip->after = event->delivery;
-    if (gossip->cursor.count > 0)
-        cursor_pass(&gossip->cursor, event);
-}
-
-int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
-{
-    int error = check_readable(gossip);
-
-    gossip->has_popped = true;
-    if (error >= 0 && gossip->cursor.count > 0)
-        error = cursor_reserve(&gossip->cursor, gossip);
-    if (error >= 0 && gossip->node->floor.exists)
-        error = cursor_follow_floor(gossip);
-    if (error < 0 || !node_keeps_events(gossip->node))
-        return error;
-    for (;;) {
-        struct gossip_event event;
-        bool is_due;
-        int found;
-
-        if (gossip->after >= gossip->node->delivery)
-            return poison_take_back(gossip); /* Usually there is nothing new. */
-        found = event_copy_after(gossip, gossip->after, &gossip->popped);
-        if (found == 0 && gossip->after < gossip->node->floor.marks.last_gone)
-            gossip->after = gossip->node->floor.marks.last_gone;
-        if (found <= 0)
-            return found < 0 ? found : poison_take_back(gossip);
-        found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
-        if (found < 0)
-            return found;
-        if (cursor_refute(&gossip->cursor, &event)) {
-            gossip->after = 0;
-            gossip->popped_floor = (struct floor_marks){0};
-            error = cursor_follow_floor(gossip);
-            if (error < 0)
-                return error;
-            continue;
-        }
-        is_due =
-            event_is_for_applications(&event) && !cursor_has_passed(&gossip->cursor, event.dot);
-        if (is_due && !poison_is(gossip, event.hash)) {
-            error = consumer_advance(gossip, event.delivery);
-            if (error >= 0)
-                error = poison_hand_out(gossip, event.hash);
-            if (error < 0)
-                return error; /* The next call shows it. */
-            pass(gossip, &event);
-            if (ret_event != NULL)
-                *ret_event = event;
-            return 1;
-        }
-        pass(gossip, &event);
-        if (is_due)
-            tell_poison(gossip, event.dot);
-    }
-}
 
 int gossip_event_after(struct gossip *gossip, uint64_t after, struct gossip_event *ret_event)
 {
@@ -214,24 +39,6 @@ uint64_t gossip_stamps_ahead_ms(const struct gossip *gossip)
         hlc_ms(gossip->node->hlc) <= wall_ms)
         return 0;
     return hlc_ms(gossip->node->hlc) - wall_ms;
-}
-
-int event_copy_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *copy)
-{
-    const struct gossip_node *node = gossip->node;
-    int found = check_readable(gossip);
-
-    if (found < 0)
-        return found;
-    if (dot.author >= node->authors.count || dot.seq == 0 ||
-        dot.seq > node->authors.items[dot.author]->stored.have)
-        return GOSSIP_ERR_NOT_FOUND;
-    if (dot.seq <= node->authors.items[dot.author]->stored.floor)
-        return GOSSIP_ERR_PRUNED;
-    found = events_read(&node->contexts, dot.author, dot.seq, dot.seq, take_one, copy);
-    if (found <= 0)
-        return found < 0 ? found : GOSSIP_ERR_DAMAGED;
-    return GOSSIP_OK;
 }
 
 int gossip_event_get(struct gossip *gossip, struct gossip_dot dot, struct gossip_event *ret_event)
@@ -502,36 +309,4 @@ int gossip_budget_use(const struct gossip *gossip, enum gossip_budget budget,
                                           .above = gossip->node->lasting.above[budget],
                                           .members = budget_members_above(gossip->node, budget)};
     return GOSSIP_OK;
-}
-
-void gossip_stats(const struct gossip *gossip, struct gossip_stats *ret_stats)
-{
-    const struct gossip_node *node = gossip->node;
-    const struct gossip_stats *past = &gossip->past;
-    const struct gossip_stats *saved = &gossip->saved;
-    struct gossip_stats stats = node->stats;
-
-    for (size_t i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
-        stats.datagrams[i] += past->datagrams[i];
-    stats.datagrams_sent += past->datagrams_sent;
-    stats.bytes_received += past->bytes_received;
-    stats.bytes_sent += past->bytes_sent;
-    stats.published = past->published + saved->published;
-    stats.delivered = past->delivered + saved->delivered;
-    stats.commits = past->commits + saved->commits;
-    stats.exchanges += past->exchanges;
-    stats.in_step += past->in_step;
-    stats.pulls += past->pulls;
-    stats.pulls_whole += past->pulls_whole;
-    stats.dropped += past->dropped;
-    stats.ahead_stamps += past->ahead_stamps;
-    stats.forks_proven = past->forks_proven + saved->forks_proven;
-    stats.reissued = past->reissued + saved->reissued;
-    stats.held_events = node->held.count;
-    stats.held_bytes = node->held.bytes;
-    stats.poisonous = gossip->poison_count;
-    stats.runs_held = node->runs.count;
-    stats.runs_bytes = node->runs.bytes;
-    stats.read_only = stats.read_only || (gossip->room.is_full && !room_is_awaited(gossip));
-    *ret_stats = stats;
 }

@@ -4,7 +4,7 @@
  * a peer. If the node cannot deliver events because their context is missing, they go to an
  * archive.
  */
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -12,6 +12,7 @@
 
 #include "gossip/format/archive.h"
 #include "gossip/base/bytes.h"
+#include "gossip/library/archive_import.h"
 #include "gossip/library/reads/consumer.h"
 #include "gossip/library/recover_floor.h"
 #include "gossip/state/outbox.h"
@@ -762,15 +763,15 @@ static int keep_numbers(struct recovery *recovery, gossip_salvage_source *source
 static int mark(struct recovery *recovery)
 {
     struct gossip_store *store = recovery->gossip->options.store;
-    int error = store_save_number(store, "backup", 1);
+    int error = handle_save_number(store, "backup", 1);
 
     if (error >= 0 && recovery->boot > 0 && recovery->boot < GOSSIP_COUNTER_MAX)
-        error = store_save_number(store, "boot", recovery->boot);
+        error = handle_save_number(store, "boot", recovery->boot);
     if (error >= 0 && recovery->hlc > recovery->gossip->node->hlc &&
         hlc_ms(recovery->hlc) <= recovery->gossip->node->wall_ms + GOSSIP_HLC_AHEAD_MS)
-        error = store_save_number(store, "hlc", recovery->hlc);
+        error = handle_save_number(store, "hlc", recovery->hlc);
     if (error >= 0 && recovery->cloned)
-        error = store_save_number(store, "cloned", 1);
+        error = handle_save_number(store, "cloned", 1);
     return error < 0 ? error : keep_peers(recovery);
 }
 
@@ -790,7 +791,7 @@ static int recover(struct gossip *gossip, gossip_salvage_source *source, void *c
     recovery->write = write;
     recovery->write_context = write_context;
     /* A node whose start has found no room would refuse each event, as if it were damaged. */
-    error = gossip->is_uncounted ? GOSSIP_ERR_FULL : left_floor_scan(&recovery->floor);
+    error = gossip->is_start_unsaved ? GOSSIP_ERR_FULL : left_floor_scan(&recovery->floor);
     do {
         delivered = gossip->node->delivery;
         if (error >= 0)

@@ -7,7 +7,8 @@
 
 #include "gossip/history/coverage.h"
 #include "gossip/library/admin/admit.h"
-#include "gossip/library/service.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/handle.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
@@ -19,48 +20,6 @@
 uint32_t gossip_generation(const struct gossip *gossip)
 {
     return keyring_generation(&gossip->node->keyring);
-}
-
-/* The rights for a key's new certificate. Only the cluster's key can give rights. So if a member
- * has issued this certificate, we look for another one from the cluster's key. Without one, we keep
- * just the expiry. */
-static uint32_t rights_of(const struct gossip_node *node, const struct certificate *certificate)
-{
-    struct certificate direct;
-
-    if (!certificate->has_issuer)
-        return certificate->rights;
-    return members_issuer(node, certificate->key, UINT32_MAX, &direct)
-               ? direct.rights
-               : certificate->rights & ~(uint32_t)RIGHTS_MASK;
-}
-
-static int certify(struct gossip *gossip, const struct gossip_cluster *cluster,
-                   const struct certificate *known)
-{
-    struct signer signer = cluster_signer(cluster);
-    const struct peers *peers = &gossip->node->peers;
-    uint32_t peer = peers_find_key(peers, known->key);
-    bool is_free = peer != NO_PEER && !coverage_is_limited(peers->items[peer]);
-    struct certificate certificate;
-    int error;
-
-    certificate_make_limited(gossip->node->crypto, &signer, known->key, known->name,
-                             rights_of(gossip->node, known),
-                             is_free ? &(struct write_limit){0} : &known->limit, &certificate);
-    error = own_records_take(gossip, certificate.bytes, certificate.size);
-    return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
-}
-
-int renew_certify_self(struct gossip *gossip, const struct gossip_cluster *cluster)
-{
-    const struct gossip_node *node = gossip->node;
-    const struct keyring_entry *entry = keyring_find(&node->keyring, &cluster->renewal);
-
-    return entry == NULL || entry->has_certificate ||
-                   node->identity->renewal.generation >= cluster->renewal.generation
-               ? GOSSIP_OK
-               : certify(gossip, cluster, &node->identity->certificate);
 }
 
 /* ---- The cluster's key. ---- */
@@ -123,10 +82,10 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
     if (error >= 0)
         error = own_records_take_cluster(gossip, next);
     if (error >= 0)
-        error = certify(gossip, next, &node->identity->certificate);
+        error = admit_certify(gossip, next, &node->identity->certificate);
     for (size_t i = 0; i < node->peers.count && error >= 0; i++) {
         if (holdings_takes_part(node->peers.items[i]))
-            error = certify(gossip, next, &node->peers.items[i]->certificate);
+            error = admit_certify(gossip, next, &node->peers.items[i]->certificate);
     }
     if (error >= 0)
         error = own_records_note_revocation(gossip, next->renewal.id);
@@ -216,7 +175,7 @@ int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 
         if (holdings_takes_part(peer) && peer->certificate.has_issuer &&
             memcmp(peer->certificate.issuer, key, GOSSIP_KEY_SIZE) == 0)
-            error = certify(gossip, cluster, &peer->certificate);
+            error = admit_certify(gossip, cluster, &peer->certificate);
     }
     return error < 0 ? error : gossip_evict(gossip, key, cluster);
 }
@@ -231,8 +190,8 @@ static int make_successor(struct gossip *gossip, const struct gossip_cluster *cl
     int error = time->ops->random(time, seed, sizeof(seed));
 
     if (error >= 0)
-        error = identity_make(node->crypto, cluster, own->name, rights_of(node, own), seed,
-                              ret_identity);
+        error = identity_make(node->crypto, cluster, own->name, admit_renewed_rights(node, own),
+                              seed, ret_identity);
     gossip_wipe(seed, sizeof(seed));
     if (error < 0)
         return error;
@@ -262,7 +221,7 @@ int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cl
     if (error >= 0)
         error = renew_retire(gossip, gossip->node->identity->key, cluster);
     if (error >= 0)
-        error = service_save(gossip);
+        error = host_save(gossip);
     if (error < 0) {
         gossip_identity_destroy(identity);
         return error;

@@ -3,7 +3,7 @@
  * the chain, its seal and its context; each author's clock against its events; each author's cut
  * against the records that made it. The check trusts nothing that was computed while the node ran.
  */
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 #include <stdarg.h>
 #include <stdio.h>

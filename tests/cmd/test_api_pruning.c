@@ -193,9 +193,9 @@ static void stream_that_is_overtaken_says_so(struct story *story)
 
     open_api(story, 1, 2);
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        gossip->room.pruned_until = 0;
+        gossip->room.quota.pruned_until = 0;
         stream = ask_as(API_OPERATOR, rows[i].line);
-        gossip->room.pruned_until = rows[i].forced;
+        gossip->room.quota.pruned_until = rows[i].forced;
         gossip->node->floor.marks.taken += rows[i].taken;
         gossip->node->floor.marks.found += rows[i].found;
         assert_true(api_stream_is_ready(stream.stream));
@@ -204,7 +204,7 @@ static void stream_that_is_overtaken_says_so(struct story *story)
         api_response_clear(&stream);
     }
     require_answer(API_CHANGED);
-    gossip->room.pruned_until = 1;
+    gossip->room.quota.pruned_until = 1;
     stream = ask_as(API_OPERATOR, "GET /v1/log");
     assert_true(read_all(&stream) > 0);
     api_response_clear(&stream);

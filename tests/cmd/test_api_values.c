@@ -1,5 +1,6 @@
 /* Values in the local API, where processes cannot show it: turns, an index that is not ready, and
  * observers. */
+#include "gossip/library/lifecycle.h"
 #include "gossip/library/service.h"
 #include "gossip/values.h"
 #include "tests/cmd/api_world.h"
@@ -41,7 +42,7 @@ static void start_again(struct world *world, struct gossip_store *store,
 
     api_destroy(node->api);
     gossip_destroy(node->gossip);
-    assert_int_equal(service_create(&options, INDEX_EVERY, 0, &node->gossip), GOSSIP_OK);
+    assert_int_equal(lifecycle_create(&options, INDEX_EVERY, 0, &node->gossip), GOSSIP_OK);
     assert_int_equal(api_create(&(struct api_options){.gossip = node->gossip,
                                                       .identity = node->identity,
                                                       .transport = transport},

@@ -4,6 +4,7 @@
 #include "gossip/format/archive.h"
 #include "gossip/format/proof.h"
 #include "gossip/history/branch.h"
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
@@ -121,7 +122,7 @@ struct gossip_node *reload(struct gossip_node *node)
     unsigned number = number_of(node);
     struct gossip *gossip = world_gossip(halted_world, number);
 
-    OK(service_make_again(gossip));
+    OK(rebuild_node(gossip));
     *nodes[number] = gossip->node;
     return gossip->node;
 }

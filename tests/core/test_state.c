@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/flow.h"
 #include "tests/core/halted.h"
@@ -40,7 +41,7 @@ GUARD(failed_rebuild_leaves_lasting_as_it_was)
     gossip = world_gossip(halted_world, 0);
     fill_lasting(&before);
     gossip->options.identity = n2->identity;
-    assert_int_equal(service_make_again(gossip), GOSSIP_ERR_FOREIGN);
+    assert_int_equal(rebuild_node(gossip), GOSSIP_ERR_FOREIGN);
     gossip->options.identity = n1->identity;
     assert_ptr_equal(gossip->node, n1);
     assert_memory_equal(&reload(n1)->lasting, &before, sizeof(before));

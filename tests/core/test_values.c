@@ -11,6 +11,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/library/lifecycle.h"
 #include "gossip/library/service.h"
 #include "gossip/publish/publish.h"
 #include "gossip/values.h"
@@ -44,7 +45,7 @@ static void create(size_t every, struct gossip_table *table)
                                            .identity = identity,
                                            .table = table};
 
-    assert_int_equal(service_create(&options, every, 0, &gossip), GOSSIP_OK);
+    assert_int_equal(lifecycle_create(&options, every, 0, &gossip), GOSSIP_OK);
 }
 
 static void start(enum gossip_sqlite_mode mode, size_t every)

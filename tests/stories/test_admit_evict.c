@@ -3,6 +3,7 @@
  */
 #include "gossip/format/eviction.h"
 #include "gossip/library/admin/member_expiry.h"
+#include "gossip/library/admin/own_records.h"
 #include "gossip/members/members.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
@@ -138,7 +139,7 @@ static void removal_takes_all_or_none(struct story *story)
     assert_int_equal(gossip_signed_count(gossip), records);
 
     assert_int_equal(gossip_remove(gossip, keys[2], GUESTS - 1, world_cluster(world)), GOSSIP_OK);
-    assert_true(gossip->room.is_urgent);
+    assert_true(gossip->is_batch_urgent);
     assert_false(gossip->node->records.evictions[0]->is_fresh);
     assert_int_equal(gossip_signed_count(gossip), records + 2);
     for (size_t i = 0; i <= GUESTS; i++)
@@ -157,7 +158,7 @@ static void unsaved_removal_is_an_error(struct story *story)
 
     assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, world_cluster(world)), GOSSIP_OK);
     world_fail_saves(world, 0, GOSSIP_ERR_FULL);
-    assert_int_equal(service_save(gossip), GOSSIP_ERR_FULL);
+    assert_int_equal(host_save(gossip), GOSSIP_ERR_FULL);
     assert_false(is_out(gossip, key_of(world, 1)));
     story_end(story);
 }
@@ -203,13 +204,13 @@ static void dismiss_alarms(struct story *story, bool has_key)
     assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);
 
     assert_int_equal(gossip_evict(gossip, thief->key, world_cluster(world)), GOSSIP_OK);
-    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(host_save(gossip), GOSSIP_OK);
     for (unsigned i = 0; i < ALARMS; i++) {
         eviction_make_removal(gossip->node->crypto, &signer,
                               (uint8_t[GOSSIP_KEY_SIZE]){(uint8_t)i, 1}, 1, &removal);
         assert_int_equal(own_records_take(gossip, removal.bytes, removal.size), GOSSIP_OK);
     }
-    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(host_save(gossip), GOSSIP_OK);
     records = gossip_signed_count(gossip);
     assert_int_equal(gossip_alarms_dismiss(gossip, foreign), GOSSIP_ERR_FOREIGN);
     assert_int_equal(gossip->node->revocations.alarms, ALARMS);

@@ -3,6 +3,7 @@
  */
 #include "gossip/format/archive.h"
 #include "gossip/format/token.h"
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/view.h"
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
@@ -112,7 +113,7 @@ static void floor_over_a_cut_names_values(struct story *story)
     put(world_gossip(world, 1), "c", 0);
     settle(world);
     assert_int_equal(gossip_evict(gossip, key_of(world, 1), world_cluster(world)), GOSSIP_OK);
-    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(host_save(gossip), GOSSIP_OK);
     mock_saver(gossip);
     gossip->options.retention = &keep_none;
     shown.last.author = author_of(world, 1)->stored.id;
@@ -225,7 +226,7 @@ static void failing_saver_stops_an_import(struct story *story)
     struct gossip_archive archive;
 
     gossip->options.transport = NULL;
-    assert_int_equal(service_make_again(gossip), GOSSIP_OK);
+    assert_int_equal(rebuild_node(gossip), GOSSIP_OK);
     for (unsigned works = 0; works < 2; works++) {
         saver.finish_error = works ? GOSSIP_OK : GOSSIP_ERR_FULL;
         assert_int_equal(gossip_import(gossip, read_bytes_of,

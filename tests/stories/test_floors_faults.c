@@ -10,6 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/values.h"
@@ -285,7 +286,7 @@ static void table_without_commit(struct story *story)
 
     ops.size = offsetof(struct gossip_table_ops, commit);
     gossip->options.table->ops = &ops;
-    assert_int_equal(service_make_again(gossip), GOSSIP_OK);
+    assert_int_equal(rebuild_node(gossip), GOSSIP_OK);
     story_puts(world, 0, "V");
     assert_int_equal(prune(world, 0, 0), GOSSIP_ERR_INVALID);
     assert_int_equal(prune(world, 1, 0), GOSSIP_KEPT_MEMBER);

@@ -14,6 +14,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/floors/prune.h"
 #include "gossip/history/coverage.h"
+#include "gossip/library/admin/own_records.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "tests/campaign/rogue.h"

@@ -13,6 +13,7 @@
 #include "cmd/sim/world/trace.h"
 #include "gossip/base/least.h"
 #include "gossip/floors/repack.h"
+#include "gossip/library/lifecycle.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "store/virtual/virtual_operations.h"
@@ -46,7 +47,7 @@ static int open_site(struct site *site, size_t pack_least)
         site->disk = virtual_disk_create(1);
     error = virtual_disk_open_store(site->disk, "node.db", mode, NULL, 0, &site->store);
     options.store = site->store;
-    return error < 0 ? error : service_create(&options, 16384, pack_least, &site->gossip);
+    return error < 0 ? error : lifecycle_create(&options, 16384, pack_least, &site->gossip);
 }
 
 static void close_site(struct site *site)

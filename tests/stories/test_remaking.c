@@ -4,6 +4,7 @@
  */
 #include "gossip/format/archive.h"
 #include "gossip/format/token.h"
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/view.h"
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
@@ -64,7 +65,7 @@ static void node_that_is_made_again_remembers(struct story *story)
         gossip->node->lasting.start.was_away = gossip->node->lasting.start.was_set_back = true;
         gossip->node->lasting.start.refused.count = 1;
         own->in_run.first_written = own->in_run.confirmed = 2 + unsaved;
-        assert_int_equal(service_make_again(gossip), GOSSIP_OK);
+        assert_int_equal(rebuild_node(gossip), GOSSIP_OK);
         own = author_of(story->world, 0);
         assert_true(gossip->node->lasting.start.was_away &&
                     gossip->node->lasting.start.was_set_back);

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "cmd/sim/world/world_state.h"
+#include "gossip/library/admin/own_records.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"

@@ -43,7 +43,7 @@ static void unsaved_record_holds_pruning(struct story *story)
                      GOSSIP_OK);
     assert_int_equal(gossip_prune(gossip, &keep_none, &pruned), GOSSIP_OK);
     assert_int_equal(pruned.events, 0);
-    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(host_save(gossip), GOSSIP_OK);
     assert_int_equal(prune_with(gossip, keep_none), 1);
     story_end(story);
 }

@@ -19,6 +19,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/format/eviction.h"
+#include "gossip/library/admin/own_records.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"

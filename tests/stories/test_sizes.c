@@ -14,6 +14,7 @@
 
 #include "gossip/format/identity.h"
 #include "gossip/library/admin/admit.h"
+#include "gossip/library/admin/own_records.h"
 #include "gossip/library/service.h"
 #include "gossip/members/presence.h"
 #include "gossip/membership.h"

@@ -3,6 +3,7 @@
  */
 #include "gossip/format/archive.h"
 #include "gossip/format/token.h"
+#include "gossip/library/disk/retention.h"
 #include "gossip/view.h"
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
@@ -13,7 +14,7 @@ static uint64_t use(struct gossip *gossip, uint64_t used)
     usage.used = used;
     gossip->room.is_due = true;
     assert_int_equal(room_work(gossip), GOSSIP_OK);
-    return gossip->room.pruned;
+    return gossip->room.quota.pruned;
 }
 
 static void limit_prunes_only_when_it_must(struct story *story)
@@ -24,9 +25,9 @@ static void limit_prunes_only_when_it_must(struct story *story)
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_NEAR), 0);
     assert_int_equal(use(gossip, PRUNES_AT), 0);
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_NEAR), 1);
-    gossip->is_uncounted = true;
+    gossip->is_start_unsaved = true;
     assert_int_equal(use(gossip, PRUNES_AT + 1), 0);
-    gossip->is_uncounted = false;
+    gossip->is_start_unsaved = false;
     assert_int_equal(use(gossip, PRUNES_AT + 1), 2);
     assert_int_equal(gossip_limit_pruned_until(gossip), 2);
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_PRUNES), 1);
@@ -34,7 +35,7 @@ static void limit_prunes_only_when_it_must(struct story *story)
 
     put(gossip, "only here", 0);
     assert_int_equal(use(gossip, FULL_AT), 2);
-    assert_int_equal(gossip->room.kept, GOSSIP_KEPT_ONLY_COPY);
+    assert_int_equal(gossip->room.quota.kept, GOSSIP_KEPT_ONLY_COPY);
     put(gossip, "c", 0);
     assert_int_equal(use(gossip, FULL_AT + 1), 2);
     assert_false(story_stats(story->world, 0).read_only); /* A receipt may come. */
@@ -181,9 +182,9 @@ static void delete_and_removal_get_the_reserve(struct story *story)
     assert_int_equal(write_with(gossip, (struct gossip_publication){.key = "a", .deletes = true}),
                      GOSSIP_OK);
     assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, world_cluster(world)), GOSSIP_OK);
-    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(host_save(gossip), GOSSIP_OK);
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_DISK_FREED), 0);
-    gossip->is_uncounted = true;
+    gossip->is_start_unsaved = true;
     room_brief(gossip);
     assert_int_equal(check_reserve(gossip), GOSSIP_ERR_FULL);
     story_end(story);
@@ -216,7 +217,7 @@ static void ordinary_batch_leaves_the_reserve(struct story *story)
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_WRITE);
     gossip->read_only = true;
-    gossip->retry_ms = UINT64_MAX;
+    gossip->room.retry.due_ms = UINT64_MAX;
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
 
     room_note_full(gossip, false); /* Not even the reserve was enough. */
@@ -283,7 +284,7 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
     usage.was_limited = true;
     pass(story->world, gossip, STORY_MINUTE_MS);
     for (unsigned i = 1; i <= 5; i++) {
-        assert_int_equal(gossip->room.floor_ms, 0);
+        assert_int_equal(gossip->room.floor_retry.due_ms, 0);
         room_note_full(gossip, true);
     }
     gossip->options.store_max = GOSSIP_STORE_MAX_LEAST;

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
@@ -811,7 +812,7 @@ static void returns_unsaved(struct story *story)
     world_run(world, 20 * STORY_SECOND_MS);
     world_stop(world, 2);
     assert_true(story_stats(world, 0).read_only);
-    assert_int_equal(service_make_again(world_gossip(world, 0)), GOSSIP_OK);
+    assert_int_equal(rebuild_node(world_gossip(world, 0)), GOSSIP_OK);
     world_fail_saves(world, 0, GOSSIP_OK);
     world_run(world, 40 * STORY_SECOND_MS);
     restart(world, 0);
@@ -830,7 +831,7 @@ static void absent_from_full_disk(struct story *story)
     for (unsigned i = 0; i < 3; i++) {
         world_fail_saves(world, 0, GOSSIP_ERR_FULL);
         write_in_vain(world, ABSENT / 10);
-        assert_int_equal(service_make_again(world_gossip(world, 0)), GOSSIP_OK);
+        assert_int_equal(rebuild_node(world_gossip(world, 0)), GOSSIP_OK);
     }
     world_fail_saves(world, 0, GOSSIP_OK);
     prunes_all(world, 0);

@@ -695,11 +695,11 @@ ROOM_STORY(contested_values_go_after_their_copies)
 static void contested_values_are_weighed(struct story *story)
 {
     struct world *world = begin_buried(story);
-    uint64_t purged_at = world_gossip(world, 1)->room.purged_at;
+    uint64_t purged_at = world_gossip(world, 1)->room.garbage.purged_at;
 
     world_add(world); /* Not every new record makes n2 read all its values. */
     world_run(world, STORY_MINUTE_MS);
-    assert_int_equal(world_gossip(world, 1)->room.purged_at, purged_at);
+    assert_int_equal(world_gossip(world, 1)->room.garbage.purged_at, purged_at);
     assert_true(world_evict_by(world, 0, 2));
     world_run(world, STORY_MINUTE_MS);
     assert_forks(world, 1, 0);

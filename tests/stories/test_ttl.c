@@ -94,7 +94,7 @@ static void who_deletes_nothing(struct story *story)
         put(gossip, "a", TTL_MS);
         gossip->node->has_left = i == 0;
         gossip->node->standing.end = i == 1 ? &some_end : NULL;
-        gossip->is_uncounted = i == 2;
+        gossip->is_start_unsaved = i == 2;
         gossip->node->space.is_read_only = i == 3;
         if (i == 4)
             gossip->options.transport = NULL;

@@ -78,7 +78,7 @@ static inline struct gossip *settle(struct world *world)
 static inline void pass(struct world *world, struct gossip *gossip, uint64_t ms)
 {
     world_run(world, ms);
-    gossip->node->now_ms = service_now_ms(gossip);
+    gossip->node->now_ms = handle_now_ms(gossip);
 }
 
 static inline const uint8_t *key_of(struct world *world, unsigned node)
@@ -135,7 +135,7 @@ static inline struct peer *add_member(struct world *world, uint8_t number, unsig
                 &grant);
     gossip_identity_destroy(identity);
     assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);
-    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    assert_int_equal(host_save(gossip), GOSSIP_OK);
     return peer_with(gossip, grant.certificate.key);
 }
 

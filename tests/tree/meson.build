@@ -29,12 +29,12 @@ rules = {
   'arrows': [],
   'border': [],
   'core_symbols': [gossip_static],
-  'rooms': [meson.project_build_root()],
+  'layers': [meson.project_build_root()],
+  'circles': [meson.project_build_root()],
   'documented': [],
   'fields': [],
   'headers': [compiler],
   'layout': [],
-  'lengths': [],
   'limits': [],
   'links': [],
   'mapped': [],
@@ -57,7 +57,7 @@ endif
 
 foreach name, arguments : rules
   scripts += {name: {'file': 'structure.py', 'args': [name, tree, arguments],
-    'depends': name == 'rooms' ? gossip_command : [], 'suites': ['structure'], 'quick': name != 'headers'}}
+    'depends': name in ['layers', 'circles'] ? gossip_command : [], 'suites': ['structure'], 'quick': name != 'headers'}}
 endforeach
 
 # Every command that a page shows, with the output that it shows.

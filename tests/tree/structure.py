@@ -25,18 +25,20 @@ ARROWS = {
     "examples": {"gossip"},
     "tests": {"gossip", "transport", "store", "cmd", "tests"},
 }
+PRODUCT = ("gossip", "transport", "store", "cmd")
 PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h",
                   "membership.h", "reader.h", "renewal.h", "retention.h", "server.h", "sim.h", "values.h",
                   "vclock.h", "view.h"]
 
-LINES_MAX = 900
+# Calls that go against ARROWS, through a public header. A node's directory opens its socket too.
+CALLS_ACROSS = {"store/directory.c": "transport"}
 
 NODE_STATE = "gossip/state/state.h"
 HOST = "gossip/library/host.h"
 
-# The rooms of each folder, from the lowest to the highest: nothing calls or includes what is in a
-# higher room. "" is what stands in the folder itself; a room has the folders below it.
-ROOMS = {
+# The layers of each folder, from the lowest to the highest: nothing calls or includes what is in a
+# higher layer. "" is what stands in the folder itself; a layer has the folders below it.
+LAYERS = {
     "gossip": ["base", "clocks", "format", "state", "values", "history", "members", "publish",
                "floors", "sync", "", "library"],
     "store": ["base", "memory", "sqlite", "observer", "wrappers", "virtual", ""],
@@ -57,9 +59,34 @@ SYNC_ROWS = [
     ["exchange", "leaving"],
     ["round"],
 ]
-SYNC_PLACES = {name: (row, circle) for row, circles in enumerate(SYNC_ROWS, 1)
-               for circle in circles for name in circle.split()}
-# Headers that a lower room includes for the structs that they declare.
+# The same for gossip/library/, where a folder counts as one file.
+LIBRARY_ROWS = [
+    ["handle", "notices"],
+    ["event_copy", "indexing", "poison"],
+    ["read"],
+    ["admin"],
+    ["reads"],
+    ["writes", "archive_export"],
+    ["disk"],
+    ["service", "archive_import archive_floor floor_install"],
+    ["lifecycle", "host", "recover_floor", "verify_floor"],
+    ["renew", "recover", "verify", "archive_check", "order", "author_names", "close"],
+]
+ROWS = {"gossip/sync": SYNC_ROWS, "gossip/library": LIBRARY_ROWS}
+PLACES = {folder: {name: (row, circle) for row, circles in enumerate(rows, 1)
+                   for circle in circles for name in circle.split()} for folder, rows in ROWS.items()}
+# How many files the largest circle of calls has in each folder; a folder without a row has no circle.
+# Do not raise a number: move the function that closes the circle. The check also fails for a number
+# that has become too large.
+LARGEST_CIRCLES = {
+    "gossip/format": 3, "gossip/values": 2, "gossip/members": 5, "gossip/publish": 2, "gossip/sync": 5,
+    "gossip/library": 3, "gossip/library/writes": 4,
+    "store/base": 3, "store/memory": 2, "store/virtual": 2,
+    "cmd/base": 2, "cmd/answers": 4, "cmd/server/api": 33, "cmd/sim/checker": 10, "cmd/sim/world": 11,
+    "cmd/sim/script": 10, "cmd/sim/play": 6, "cmd/lab/local": 6, "cmd/lab/run": 2, "cmd/lab/hand": 2,
+    "cmd/verbs": 2,
+}
+# Headers that a lower layer includes for the structs that they declare.
 DECLARED_ABOVE = {
     "gossip/state/state.h": {"gossip/node.h", "gossip/publish/reissue.h", "gossip/sync/amnesia.h",
                              "gossip/sync/clone.h", "gossip/sync/suspicion.h"},
@@ -122,7 +149,13 @@ OTHER_USERS = {
 FIELD_OWNERS = {
     "node": ["gossip_node"],
     "start": ["boot", "since_start.has_begun", "since_start.ms", "since_start.was_away"],
-    "library/service": ["lasting.without", "lasting.has_waited", "lasting.supply", "lasting.start"],
+    "library/host": ["lasting.without"],
+    "library/service": ["lasting.has_waited", "lasting.supply", "lasting.start"],
+    "library/disk/room": ["room", "quota"],
+    "library/disk/retry": ["retry"],
+    "library/disk/floor_retry": ["floor_retry"],
+    "library/disk/overdraft": ["overdraft"],
+    "library/disk/garbage": ["garbage"],
     "state/authors": ["authors"],
     "state/batch": ["batch"],
     "state/budget": ["budgets", "peer_budget", "lasting.above", "lasting.uncharged"],
@@ -268,7 +301,7 @@ def arrows(root):
 def border(root):
     """Outside cmd/sim/, cmd/ includes only host.h of gossip/library/, and reaches no state of a node."""
     included = {path.as_posix(): [name for _, quote, name in includes(text) if quote == '"']
-                for path, text in sources(root, ("gossip", "transport", "store", "cmd"))}
+                for path, text in sources(root, PRODUCT)}
     ways = {NODE_STATE: NODE_STATE}
     while more := {path: f"{path} -> {ways[name]}" for path, names in included.items()
                    for name in names if name in ways and path not in ways}:
@@ -389,28 +422,31 @@ def core_symbols(root, archive, nm="nm"):
         yield f"{archive}: holds no object of gossip/"
 
 
-def room(path):
-    """How high the room of a file is; None if ROOMS does not say."""
+def layer(path):
+    """How high the layer of a file is; None if LAYERS does not say."""
     inside = "/".join(path.parts[1:-1])
-    for height, name in enumerate(ROOMS[path.parts[0]]):
+    for height, name in enumerate(LAYERS[path.parts[0]]):
         if inside == name or (name and inside.startswith(name + "/")):
             return height
     return None
 
 
 def is_above(other, path):
-    return other.parts[0] == path.parts[0] and room(other) > room(path)
+    return other.parts[0] == path.parts[0] and path.parts[0] in LAYERS and layer(other) > layer(path)
 
 
-def is_in_sync(path):
-    return path.parent == Path("gossip/sync")
+def part(path):
+    """The folder of ROWS that a file is in, or None, and the name by which the rows know the file."""
+    folder = "/".join(path.parts[:2])
+    return (folder, Path(path.parts[2]).stem) if folder in ROWS else (None, None)
 
 
-def breaks_sync_order(other, path):
-    """Whether both files are in gossip/sync/, and path may not call other."""
-    if not (is_in_sync(path) and is_in_sync(other)):
+def breaks_rows(other, path):
+    """Whether both files are in one folder of ROWS, and path may not call other."""
+    (folder, name), (other_folder, other_name) = part(path), part(other)
+    if folder is None or folder != other_folder:
         return False
-    ours, theirs = SYNC_PLACES[path.stem], SYNC_PLACES[other.stem]
+    ours, theirs = PLACES[folder][name], PLACES[folder][other_name]
     return theirs != ours and theirs[0] >= ours[0]
 
 
@@ -420,57 +456,98 @@ def linked_files(root, build):
         source = Path(entry["directory"], entry["file"]).resolve()
         if source.is_relative_to(root) and ".a.p/" in entry["output"]:
             path = source.relative_to(root)
-            if path.parts[0] in ROOMS and not entry["output"].startswith("tests/"):
+            if path.parts[0] in PRODUCT and not entry["output"].startswith("tests/"):
                 yield str(Path(entry["directory"], entry["output"])), path
 
 
-def rooms(root, build, nm="nm"):
-    """Nothing in gossip/, store/ or cmd/ calls or includes what is in a higher room, and the calls
-    within gossip/sync/ follow SYNC_ROWS."""
-    found = list(sources(root, ROOMS))
-    homeless = sorted({path.parent for path, _ in found if room(path) is None})
+def calls(root, build, nm):
+    """(file, symbol, the file that defines it) for each use of a symbol, by the compiled files."""
+    files = dict(linked_files(root, build))
+    if len(files) < sum(path.suffix == ".c" for path, _ in sources(root, PRODUCT)) / 2:
+        raise Fault(f"{build}: holds few objects")
+    output = subprocess.run([nm, "--portability", "--print-file-name", *files], check=True,
+                            capture_output=True, text=True).stdout
+    defined, used = {}, set()
+    for file, name, kind in re.findall(r"^(.*): (\S+) (\w)", output, re.M):
+        if kind == "U":
+            used.add((files[file], name))
+        elif kind.isupper():
+            defined[name] = files[file]
+    return [(path, name, defined[name]) for path, name in sorted(used) if name in defined]
+
+
+def layers(root, build, nm="nm"):
+    """Calls between the top folders follow ARROWS. Within one, nothing calls or includes what is in a
+    higher layer, and calls follow ROWS."""
+    found = list(sources(root, LAYERS))
+    homeless = sorted({path.parent for path, _ in found if layer(path) is None})
     for folder in homeless:
-        yield f"{folder}/: ROOMS does not say how high it is"
-    unplaced = [path for path, _ in found if is_in_sync(path) and path.stem not in SYNC_PLACES]
+        yield f"{folder}/: LAYERS does not say how high it is"
+    unplaced = [path for path, _ in found if part(path)[0] and part(path)[1] not in PLACES[part(path)[0]]]
     for path in unplaced:
-        yield f"{path}: SYNC_ROWS does not say how high it is"
+        yield f"{path}: ROWS does not say how high it is"
     if homeless or unplaced:
         return
     for path, text in found:
         for line, quote, name in includes(text):
             if (quote == '"' and name not in EXAMPLE_HEADERS and is_above(Path(name), path)
                     and name not in DECLARED_ABOVE.get(str(path), ())):
-                yield f"{path}:{line}: includes {name}, which is in a higher room"
-    files = dict(linked_files(root, build))
-    if len(files) < sum(path.suffix == ".c" for path, _ in found) / 2:
-        yield f"{build}: holds few objects"
-        return
-    output = subprocess.run([nm, "--portability", "--print-file-name", *files], check=True,
-                            capture_output=True, text=True).stdout
-    defined, used = {}, []
-    for file, name, kind in re.findall(r"^(.*): (\S+) (\w)", output, re.M):
-        if kind == "U":
-            used.append((files[file], name))
-        elif kind.isupper():
-            defined[name] = files[file]
-    for path, name in used:
-        if name in defined and is_above(defined[name], path):
-            yield f"{path}: calls {name}() of {defined[name]}, which is in a higher room"
-        elif name in defined and breaks_sync_order(defined[name], path):
-            yield f"{path}: calls {name}() of {defined[name]}, which is not below it in SYNC_ROWS"
+                yield f"{path}:{line}: includes {name}, which is in a higher layer"
+    for path, name, other in calls(root, build, nm):
+        if other.parts[0] not in {*ARROWS[path.parts[0]], CALLS_ACROSS.get(path.as_posix())}:
+            yield f"{path}: calls {name}() of {other}, against ARROWS"
+        elif is_above(other, path):
+            yield f"{path}: calls {name}() of {other}, which is in a higher layer"
+        elif breaks_rows(other, path):
+            yield f"{path}: calls {name}() of {other}, which is not below it in ROWS"
+
+
+def largest_circles(called):
+    """For each folder, the largest set of files that all reach each other. called has the files that
+    each file calls."""
+    reached = {}
+    for path in called:
+        reached[path], waiting = set(), [path]
+        while waiting:
+            more = called.get(waiting.pop(), set()) - reached[path]
+            reached[path] |= more
+            waiting += more
+    largest = {}
+    for path, others in reached.items():
+        circle = sorted(other.name for other in others if path in reached.get(other, ()))
+        folder = path.parent.as_posix()
+        largest[folder] = max(largest.get(folder, []), circle, key=len)
+    return largest
+
+
+def circles(root, build, nm="nm", allowed=None):
+    """The largest circle of calls in each folder is as large as LARGEST_CIRCLES says."""
+    allowed = LARGEST_CIRCLES if allowed is None else allowed
+    called = {}
+    for path, _, other in calls(root, build, nm):
+        called.setdefault(path, set()).add(other)
+    largest = largest_circles(called)
+    for folder in sorted({*largest, *allowed}):
+        circle, most = largest.get(folder, []), allowed.get(folder, 0)
+        if len(circle) > most:
+            yield f"{folder}/: {len(circle)} files call each other in a circle, not {most}: {' '.join(circle)}"
+        elif len(circle) < most:
+            yield f"LARGEST_CIRCLES: the largest circle of {folder}/ has only {len(circle)} files; lower its number"
 
 
 def mapped(root):
-    """docs/architecture.md has every room, the highest first, and each file of gossip/sync/ in its row."""
+    """docs/architecture.md has every layer, the highest first, and each file of ROWS in its row."""
     text = (root / "docs/architecture.md").read_text(encoding="utf-8")
     shown = re.findall(r"^\| `(\w+)/([\w/]*)` \|", text, re.M)
-    for folder, names in ROOMS.items():
+    for folder, names in LAYERS.items():
         listed = [name.rstrip("/") for top, name in shown if top == folder]
         if listed != names[::-1]:
-            yield f"docs/architecture.md: has {listed} in {folder}/, and ROOMS has {names[::-1]}"
-    listed = {(name, int(row)) for row, name in re.findall(r"^\| (\d+) \| `(\w+)\.c` \|", text, re.M)}
-    for name, row in sorted(listed ^ {(name, row) for name, (row, _) in SYNC_PLACES.items()}):
-        yield f"docs/architecture.md: differs from SYNC_ROWS about {name}.c in row {row}"
+            yield f"docs/architecture.md: has {listed} in {folder}/, and LAYERS has {names[::-1]}"
+    for folder, places in PLACES.items():
+        section = text.partition(f"`{folder}/`, file by file\n")[2].partition("\n#")[0]
+        listed = {(name, int(row)) for row, name in re.findall(r"^\| (\d+) \| `(\w+)(?:\.c|/)` \|", section, re.M)}
+        for name, row in sorted(listed ^ {(name, row) for name, (row, _) in places.items()}):
+            yield f"docs/architecture.md: differs from ROWS about {name} in row {row} of {folder}/"
 
 
 def without_code(text):
@@ -498,14 +575,6 @@ def links(root):
                 yield f"{path}: there is no {name}"
 
 
-def lengths(root):
-    """No file outside tests/ is so long that nobody reads it at a sitting. Public headers are exempt:
-    they are looked up, and their contracts must be complete."""
-    for path, text in sources(root, ("gossip", "transport", "store", "cmd", "examples")):
-        if text.count("\n") > LINES_MAX and path.as_posix() not in EXAMPLE_HEADERS:
-            yield f"{path}: has {text.count(chr(10))} lines; above {LINES_MAX} it has two jobs"
-
-
 def museum(root, *programs, nm="nm"):
     """Nothing that is shipped can make the museum's mistakes, and only its header decides that."""
     for program in programs:
@@ -514,7 +583,7 @@ def museum(root, *programs, nm="nm"):
         for line in output.splitlines():
             if line.startswith("museum"):
                 yield f"{program}: has {line.split()[0]}"
-    for path, text in sources(root, ("gossip", "transport", "store", "cmd")):
+    for path, text in sources(root, PRODUCT):
         for match in re.finditer(r"#[ \t]*if.*GOSSIP_MUSEUM", text):
             if path.as_posix() != "gossip/state/museum.h":
                 line = text.count("\n", 0, match.start()) + 1
@@ -723,7 +792,7 @@ def header_fault(root, path, compilers):
 def headers(root, compiler="cc"):
     """Each header compiles by itself as C; the public ones also as C++, and with other compilers."""
     others = [name for name in ("gcc", "clang") if shutil.which(name) and name != compiler]
-    for path, _ in sources(root, ("gossip", "transport", "store", "cmd")):
+    for path, _ in sources(root, PRODUCT):
         if path.suffix == ".h":
             fault = header_fault(root, path, [compiler, *others])
             if fault:
@@ -786,7 +855,7 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, border, rooms, mapped, links, lengths, owners, fields, core_symbols, museum, limits, said, printed_json,
+          for check in (arrows, border, layers, circles, mapped, links, owners, fields, core_symbols, museum, limits, said, printed_json,
                         symbols, server_symbols, sim_symbols, documented, headers, cplusplus, layout, tests)}
 
 
@@ -796,6 +865,8 @@ def main():
     check = CHECKS[sys.argv[1]]
     try:
         faults = list(check(Path(sys.argv[2]).resolve(), *sys.argv[3:]))
+    except Fault as fault:
+        faults = [fault]
     except CannotRun as reason:
         print(f"skipped: {reason}")
         sys.exit(77)

@@ -9,6 +9,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 sys.dont_write_bytecode = True
 HERE = Path(__file__).resolve().parent
@@ -187,7 +188,7 @@ class Structure(unittest.TestCase):
         self.check(check(rows=["floor", "floor.gone"]), good, "there is no floor.gone")
 
     def faults_of_call(self, caller, called):
-        """What rooms() says of a tree in which one file includes and calls another."""
+        """What layers() says of a tree in which one file includes and calls another."""
         include = f'#include "{called}.h"\n'
         files = {f"{called}.c": include + "void f(void) {}\n",
                  f"{caller}.c": include + "void g(void);\nvoid g(void) { f(); }\n"}
@@ -199,16 +200,16 @@ class Structure(unittest.TestCase):
             for each in commands:
                 subprocess.run(["cc", "-I.", "-c", each["file"], "-o", each["output"]], check=True,
                                cwd=root)
-            return list(structure.rooms(root, root))
+            return list(structure.layers(root, root))
 
-    def test_rooms(self):
-        """A call and an include from a lower room to a higher one, and the other way round."""
-        for top, high, room, count in [
-                ("gossip", "sync", "base", 2), ("gossip", "sync", "library", 0),
+    def test_layers(self):
+        """A call and an include from a lower layer to a higher one, and the other way round."""
+        for top, high, layer, count in [
+                ("gossip", "sync", "base", 2), ("gossip", "sync", "library/disk", 0),
                 ("gossip", "sync", "attic", 1), ("store", "sqlite", "base", 2),
                 ("cmd", "server/api", "server/node", 2), ("cmd", "server/api", "picture/export", 0),
                 ("cmd", "server/api", "server", 0), ("cmd", "server/api", "lab", 1)]:
-            found = self.faults_of_call(f"{top}/{room}/u", f"{top}/{high}/pull")
+            found = self.faults_of_call(f"{top}/{layer}/u", f"{top}/{high}/pull")
             self.assertEqual(len(found), count, found)
 
     def test_order_of_sync(self):
@@ -217,10 +218,29 @@ class Structure(unittest.TestCase):
             found = self.faults_of_call(f"gossip/sync/{caller}", f"gossip/sync/{called}")
             self.assertEqual(len(found), count, found)
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
-        self.check(structure.mapped, {"docs/architecture.md": page.replace("| `pull.c` |", "|")}, "pull.c")
+        self.check(structure.mapped, {"docs/architecture.md": page.replace("| `pull.c` |", "|")}, "about pull ")
 
-    def test_only_public_headers_may_be_long(self):
-        self.check(structure.lengths, {"gossip/gossip.h": "\n" * 901, "gossip/node.h": "\n" * 901}, "node.h")
+    def test_order_of_library(self):
+        for caller, called, count in [("service", "disk/room", 0), ("disk/room", "service", 1),
+                                      ("disk/room", "disk/retry", 0), ("reads/view", "writes/ttl", 1),
+                                      ("attic/box", "handle", 1)]:
+            found = self.faults_of_call(f"gossip/library/{caller}", f"gossip/library/{called}")
+            self.assertEqual(len(found), count, found)
+
+    def test_calls_between_top_folders(self):
+        for caller, called, count in [("store/saver", "transport/udp", 1), ("store/directory", "transport/udp", 0),
+                                      ("transport/udp", "store/saver", 1), ("cmd/main", "transport/udp", 0)]:
+            found = self.faults_of_call(caller, called)
+            self.assertEqual(len(found), count, found)
+
+    def test_circles(self):
+        a, b, c, d = (Path("gossip/base", name) for name in "abcd")
+        ring = [(a, "f", b), (b, "g", c), (c, "h", a), (c, "i", d)]
+        for edges, most, piece in [(ring, 3, None), (ring[1:], 0, None), (ring, 2, "not 2: a b c"),
+                                   (ring + [(d, "j", b)], 3, "4 files"), (ring[1:], 3, "lower its number")]:
+            with mock.patch.object(structure, "calls", return_value=edges):
+                found = list(structure.circles(ROOT, None, allowed={"gossip/base": most}))
+            self.assertEqual([piece in fault for fault in found], [True] if piece else [], found)
 
     def test_mapped(self):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")

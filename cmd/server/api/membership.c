@@ -107,7 +107,7 @@ static int evict(const struct subject *subject, const uint8_t *key, const struct
     int error = last ? gossip_evict_after(subject->gossip, key, *last, cluster)
                      : gossip_evict(subject->gossip, key, cluster);
 
-    return error < 0 ? error : service_save(subject->gossip);
+    return error < 0 ? error : host_save(subject->gossip);
 }
 
 /* Says what an eviction may take back, if a member that does not answer may have more. */
@@ -264,7 +264,7 @@ static void remove_members(struct api *api, const struct subject *subject,
     int error = count == 0 ? GOSSIP_OK : gossip_remove(subject->gossip, keys, count, cluster);
 
     if (error >= 0)
-        error = service_save(subject->gossip);
+        error = host_save(subject->gossip);
     if (error < 0 && error != GOSSIP_ERR_EXISTS) {
         answer_refusal(response, error);
         return;
@@ -361,7 +361,7 @@ void api_handle_admit(struct api *api, const struct subject *subject,
     error = gossip_admit(subject->gossip, stranger.key, cluster);
     gossip_cluster_destroy(cluster);
     if (error >= 0)
-        error = service_save(subject->gossip);
+        error = host_save(subject->gossip);
     if (error == GOSSIP_ERR_PERMISSION) {
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node may not admit, and no cluster key came with the request",
@@ -404,7 +404,7 @@ void api_handle_dismiss(struct api *api, const struct subject *subject,
     }
     is_told = gossip_alarms_dismiss(subject->gossip, cluster);
     gossip_cluster_destroy(cluster);
-    error = is_told < 0 ? is_told : service_save(subject->gossip);
+    error = is_told < 0 ? is_told : host_save(subject->gossip);
     if (error < 0) {
         text_clear(body);
         answer_refusal(response, error);

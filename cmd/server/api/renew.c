@@ -76,7 +76,7 @@ static int renew(struct gossip *gossip, const struct api_request *request, bool 
     } else {
         error = gossip_renew_cluster(gossip, next, force);
         if (error >= 0)
-            error = service_save(gossip);
+            error = host_save(gossip);
     }
     gossip_cluster_destroy(next);
     return error;
@@ -89,7 +89,7 @@ static int take_earlier(struct gossip *gossip, const char *digits)
                     ? renew_take_earlier(gossip, bytes)
                     : GOSSIP_ERR_FORGED;
 
-    return error < 0 ? error : service_save(gossip);
+    return error < 0 ? error : host_save(gossip);
 }
 
 void api_handle_renew(struct api *api, const struct subject *subject,

@@ -276,7 +276,7 @@ static enum invite_outcome admit(struct inviter *inviter, struct admission *admi
     if (error >= 0)
         error = admit_take(admission->gossip, admission->cluster, &admission->grant);
     if (error >= 0)
-        error = service_save(admission->gossip);
+        error = host_save(admission->gossip);
     return error < 0 ? unable(admission, gossip_strerror(error)) : INVITE_ADMITTED;
 }
 

@@ -9,6 +9,7 @@
 #include "cmd/base/allocate.h"
 #include "gossip/format/archive.h"
 #include "gossip/library/admin/admit.h"
+#include "gossip/library/admin/own_records.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"

@@ -9,6 +9,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/format/datagram.h"
+#include "gossip/library/lifecycle.h"
 #include "gossip/library/service.h"
 #include "store/sqlite/sqlite.h"
 
@@ -439,12 +440,12 @@ void world_start(struct world *world, unsigned number)
     options.transport = node->transport;
     if (world_stands_still(world))
         return;
-    error = service_create(&options, index_every(world), pack_least(world), &node->gossip);
+    error = lifecycle_create(&options, index_every(world), pack_least(world), &node->gossip);
     if (error == GOSSIP_ERR_SET_BACK) { /* Then a program starts anew: docs/reference/library.md. */
         node->cursor = options.after = 0;
         if (world_checker_of(node) != NULL)
             checker_cursor(world->checker, number, 0);
-        error = service_create(&options, index_every(world), pack_least(world), &node->gossip);
+        error = lifecycle_create(&options, index_every(world), pack_least(world), &node->gossip);
     }
     if (error < 0) {
         node->gossip = NULL;
@@ -458,7 +459,7 @@ void world_start(struct world *world, unsigned number)
     }
     node->down_ms += world_passed(node) - node->ended_ms;
     node->state = WORLD_UP;
-    service_switch_off(node->gossip, without);
+    host_switch_off(node->gossip, without);
     world_begin_serving(node);
     node->gossip->checks = 1;
     if (world->options.forgets) { /* It does not ask its peers what it has written before. */

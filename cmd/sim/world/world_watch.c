@@ -377,8 +377,8 @@ static int watched_table_commit(struct gossip_table *table, const struct gossip_
     if (world_checker_of(node) != NULL) {
         checker_set_wall(world->checker, node->number, node->time.ops->wall_ms(&node->time));
         checker_set_forced(
-            world->checker, node->gossip != NULL && node->gossip->room.is_forcing,
-            node->gossip != NULL && node->gossip->room.is_jammed && !node->gossip->room.is_limited,
+            world->checker, node->gossip != NULL && node->gossip->room.quota.is_forcing,
+            node->gossip != NULL && node->gossip->room.is_jammed && !node->gossip->room.hit_limit,
             node->gossip != NULL && node->gossip->node->floor.stage == FLOOR_TURNING);
         checker_committed(world->checker, node->number, commit, result,
                           result == GOSSIP_OK &&

@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "gossip/base/options.h"
-#include "gossip/library/service.h"
+#include "gossip/history/coverage.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/handle.h"
+#include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
 #include "gossip/membership.h"
 #include "gossip/sync/authentication.h"
@@ -101,7 +104,7 @@ int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
     int error = cluster != NULL ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
 
     if (error >= 0 && cluster != NULL)
-        error = renew_certify_self(gossip, cluster);
+        error = admit_certify_self(gossip, cluster);
     if (error >= 0)
         error = own_records_take(gossip, grant->certificate.bytes, grant->certificate.size);
     return error < 0 ? error : own_records_push(gossip, grant->certificate.id);
@@ -169,8 +172,47 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                     &grant);
         error = admit_take(gossip, cluster, &grant);
         gossip_wipe(&grant, sizeof(grant));
-        gossip->room.is_urgent = gossip->room.is_urgent || error >= 0;
+        gossip->is_batch_urgent = gossip->is_batch_urgent || error >= 0;
         return error == GOSSIP_ERR_LIMIT && gossip->read_only ? GOSSIP_ERR_FULL : error;
     }
     return GOSSIP_ERR_NOT_FOUND;
+}
+
+uint32_t admit_renewed_rights(const struct gossip_node *node, const struct certificate *certificate)
+{
+    struct certificate direct;
+
+    if (!certificate->has_issuer)
+        return certificate->rights;
+    return members_issuer(node, certificate->key, UINT32_MAX, &direct)
+               ? direct.rights
+               : certificate->rights & ~(uint32_t)RIGHTS_MASK;
+}
+
+int admit_certify(struct gossip *gossip, const struct gossip_cluster *cluster,
+                  const struct certificate *known)
+{
+    struct signer signer = cluster_signer(cluster);
+    const struct peers *peers = &gossip->node->peers;
+    uint32_t peer = peers_find_key(peers, known->key);
+    bool is_free = peer != NO_PEER && !coverage_is_limited(peers->items[peer]);
+    struct certificate certificate;
+    int error;
+
+    certificate_make_limited(gossip->node->crypto, &signer, known->key, known->name,
+                             admit_renewed_rights(gossip->node, known),
+                             is_free ? &(struct write_limit){0} : &known->limit, &certificate);
+    error = own_records_take(gossip, certificate.bytes, certificate.size);
+    return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
+}
+
+int admit_certify_self(struct gossip *gossip, const struct gossip_cluster *cluster)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct keyring_entry *entry = keyring_find(&node->keyring, &cluster->renewal);
+
+    return entry == NULL || entry->has_certificate ||
+                   node->identity->renewal.generation >= cluster->renewal.generation
+               ? GOSSIP_OK
+               : admit_certify(gossip, cluster, &node->identity->certificate);
 }

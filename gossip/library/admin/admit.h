@@ -6,6 +6,8 @@
 
 #include "gossip/format/identity.h"
 
+struct gossip_node;
+
 /* What makes a key pair a member's identity. */
 struct grant {
     uint8_t cluster[GOSSIP_KEY_SIZE];
@@ -37,9 +39,19 @@ int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
 bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
                   struct gossip_identity *identity);
 
+/* The rights for a key's new certificate. Only the cluster's key can give rights. So if a member
+ * has issued this certificate, we look for another one from the cluster's key. Without one, we keep
+ * just the expiry. */
+uint32_t admit_renewed_rights(const struct gossip_node *node,
+                              const struct certificate *certificate);
+
+/* Gives a known key a certificate from a renewed cluster key. Errors as of admit_take(). */
+int admit_certify(struct gossip *gossip, const struct gossip_cluster *cluster,
+                  const struct certificate *known);
+
 /* Gives this node a certificate from the renewed cluster key, if a restore has lost that. A node
- * that is invited under this key accepts no other inviter. Defined in renew.c. Errors as of
+ * that is invited under this key accepts no other inviter. Errors as of
  * admit_take(). */
-int renew_certify_self(struct gossip *gossip, const struct gossip_cluster *cluster);
+int admit_certify_self(struct gossip *gossip, const struct gossip_cluster *cluster);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/base/options.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
@@ -32,12 +32,12 @@ static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
 uint64_t host_call_unheard(struct gossip *gossip)
 {
     gossip->deadline_ms = 0;
-    return service_now_ms(gossip) + greet_call(gossip->node);
+    return handle_now_ms(gossip) + greet_call(gossip->node);
 }
 
 bool host_awaits(struct gossip *gossip, uint64_t until_ms)
 {
-    if (service_now_ms(gossip) >= until_ms)
+    if (handle_now_ms(gossip) >= until_ms)
         return false;
     gossip->deadline_ms = least(gossip->deadline_ms, until_ms);
     return true;

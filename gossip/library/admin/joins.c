@@ -1,10 +1,9 @@
-/*
- * The addresses that a node joins. They can change while it runs.
- */
-#include "gossip/library/service.h"
+#include "gossip/library/admin/joins.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#include "gossip/library/handle.h"
 
 bool joins_are_valid(const struct gossip_address *joins, size_t count)
 {

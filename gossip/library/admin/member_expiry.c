@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "gossip/base/least.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"

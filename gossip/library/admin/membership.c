@@ -5,7 +5,7 @@
 #include "gossip/base/options.h"
 #include "gossip/history/coverage.h"
 #include "gossip/history/departure.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"

@@ -1,24 +1,9 @@
-/*
- * Gives the node signed records that this process has made.
- */
+#include "gossip/library/admin/own_records.h"
+
 #include "gossip/format/archive.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/members/revocations.h"
 #include "gossip/sync/spread.h"
-
-int check_writable(const struct gossip *gossip)
-{
-    int error = check_readable(gossip);
-
-    return error >= 0 && gossip->read_only ? GOSSIP_ERR_FULL : error;
-}
-
-int check_reserve(const struct gossip *gossip)
-{
-    int error = check_writable(gossip);
-
-    return error == GOSSIP_ERR_FULL && gossip->node->space.has_reserve ? GOSSIP_OK : error;
-}
 
 static int settle(struct gossip *gossip, int error, enum gossip_verdict verdict)
 {
@@ -37,11 +22,11 @@ int own_records_take(struct gossip *gossip, const uint8_t *bytes, size_t size)
     struct archive_block block = {.kind = ARCHIVE_RECORD, .record = {bytes, size}};
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
     /* Update the node's time first, because a new member's absence counts from that time. */
-    int error = bytes[0] == GOSSIP_SIGNED_CERTIFICATE ? service_step_time(gossip) : GOSSIP_OK;
+    int error = bytes[0] == GOSSIP_SIGNED_CERTIFICATE ? handle_step_time(gossip) : GOSSIP_OK;
 
     if (error >= 0)
         error = gossip_node_import(gossip->node, &block, &verdict);
-    gossip->room.is_urgent = gossip->room.is_urgent || bytes[0] == GOSSIP_SIGNED_EVICTION;
+    gossip->is_batch_urgent = gossip->is_batch_urgent || bytes[0] == GOSSIP_SIGNED_EVICTION;
     return settle(gossip, error, verdict);
 }
 
@@ -74,14 +59,4 @@ int own_records_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_I
 int own_records_dismiss(struct gossip *gossip, const struct signed_record *record)
 {
     return settle(gossip, gossip_node_dismiss(gossip->node, record), GOSSIP_DATAGRAM_ACCEPTED);
-}
-
-int service_save(struct gossip *gossip)
-{
-    uint64_t falls = gossip->falls;
-    int error = gossip_run(gossip);
-
-    if (error >= 0)
-        error = check_reserve(gossip);
-    return error >= 0 && gossip->falls != falls ? GOSSIP_ERR_FULL : error;
 }

@@ -5,7 +5,7 @@
 
 #include "gossip/floors/give.h"
 #include "gossip/floors/prune.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 

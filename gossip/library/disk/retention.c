@@ -1,14 +1,16 @@
-#include "gossip/retention.h"
+#include "gossip/library/disk/retention.h"
 
 #include "gossip/base/options.h"
 #include "gossip/floors/repack.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/compaction.h"
 #include "gossip/floors/prune.h"
-#include "gossip/history/once.h"
+#include "gossip/library/disk/read_only.h"
+#include "gossip/library/disk/rebuild.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/members/lacks.h"
 #include "gossip/membership.h"
+#include "gossip/retention.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/gap.h"
@@ -32,12 +34,15 @@ static bool may_sweep(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
 
+    if (!node->floor.marks.has_leftovers || gossip->options.transport == NULL)
+        return false;
+    if (compaction_is_running(node) || floor_is_taking(&node->floor))
+        return false; /* Their values gather on the side that a sweep empties. */
+    if (gossip->sweep_retry_ms > node->now_ms)
+        return false; /* The last sweep had no room. */
     /* We sweep even on a full disk if there is a reserve. The leftovers of a floor that did not fit
      * may occupy the room that deletes need. */
-    return node->floor.marks.has_leftovers && !compaction_is_running(node) &&
-           !floor_is_taking(&node->floor) &&
-           (!node->space.is_read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
-           gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
+    return !node->space.is_read_only || (gossip->room.is_held && !gossip->is_start_unsaved);
 }
 
 static bool may_repack(const struct gossip *gossip)
@@ -93,7 +98,7 @@ int retention_work(struct gossip *gossip)
         is_floor = is_floor || floor_is_taking(&node->floor);
         if (!is_floor)
             gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
-        return service_fall_read_only(gossip, is_floor);
+        return read_only_begin(gossip, is_floor);
     }
     if (result <= 0)
         return result < 0 ? result : room_work(gossip);
@@ -101,36 +106,8 @@ int retention_work(struct gossip *gossip)
     if (notice.kind != GOSSIP_NOTICE_FLOOR)
         return GOSSIP_OK;
     gossip->deadline_ms = 0;
-    gossip->room.wanted = gossip->room.floor_falls = 0;
-    return service_make_again(gossip);
-}
-
-/* Whether pruning must wait for a queued request with a once key. The request may repeat an earlier
- * event, which must stay until the node has looked for it. If the requests are themselves waiting
- * for room, that would be a deadlock, so we look at once. */
-static bool waits_with_once(const struct gossip *gossip)
-{
-    for (const struct publication *request = gossip->next; request != NULL;
-         request = request->next) {
-        struct gossip_input input = {.payload = request->payload,
-                                     .payload_size = request->size,
-                                     .terms = request->terms,
-                                     .once = request->payload + request->size,
-                                     .once_size = request->once_size};
-        struct once_event before;
-
-        if (request->once_size > 0 &&
-            (!room_is_awaited(gossip) || once_find(gossip->node, &input, &before) != 0))
-            return true;
-    }
-    return false;
-}
-
-bool retention_must_wait(const struct gossip *gossip, bool ignores_exports)
-{
-    return (gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms &&
-            !ignores_exports) ||
-           waits_with_once(gossip);
+    room_note_floor_taken(gossip);
+    return rebuild_node(gossip);
 }
 
 static int prune(struct gossip *gossip, struct gossip_retention *retention,
@@ -140,7 +117,7 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
     uint64_t arrived = UINT64_MAX;
     /* A compaction takes room before it frees any. */
     bool may_compact = (retention->flags & GOSSIP_PRUNE_STEADILY) != 0 && !gossip->read_only &&
-                       !gossip->room.is_full && !gossip->room.is_near;
+                       !gossip->room.is_full && !gossip->room.quota.is_near;
     int error = GOSSIP_OK;
 
     if (retention->keep_ms > 0 && (retention->flags & GOSSIP_KEEP_AFTER_ARRIVAL) != 0)
@@ -171,7 +148,7 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
     if (!retention_read(given, &retention) || pruned.size < PRUNED_LEAST ||
         node->floor.table == NULL)
         return GOSSIP_ERR_INVALID;
-    if (gossip->is_uncounted)
+    if (gossip->is_start_unsaved)
         return GOSSIP_ERR_FULL;
     if (!retention.prunes_unread &&
         (retention.keep_from == 0 || retention.keep_from > gossip->after))
@@ -181,14 +158,14 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         retention.keep_from = readers_first_needed(gossip);
     if (!node->lasting.start.wants_receipts)
         gossip_members_ask(gossip);
-    if (retention_must_wait(gossip, false))
+    if (room_pruning_must_wait(gossip, false))
         pruned.kept = GOSSIP_KEPT_BUSY;
     /* Prune only if nothing is unsaved. After gossip_evict(), for example, the node is ahead of its
      * store until the next run. */
     else if (node->step.is_taken || node->batch.record_count == 0)
         error = prune(gossip, &retention, &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)
-        service_survive(gossip, error);
+        rebuild_after_error(gossip, error);
     if (error >= 0 && ret_pruned != NULL)
         options_write(ret_pruned, &pruned, sizeof(pruned));
     return error;
@@ -213,7 +190,7 @@ int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
             floor.member = i;
         }
     }
-    if (gossip->room.floor_falls >= ROOM_FLOOR_FALLS &&
+    if (gossip->room.floor_retry.failures >= FLOOR_RETRY_AT_ONCE &&
         (floor.gap == GOSSIP_GAP_WAITING || floor.gap == GOSSIP_GAP_TAKING))
         floor.gap = GOSSIP_GAP_UNSAVED;
     options_write(ret_floor, &floor, sizeof(floor));

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/siblings.h"
 

@@ -7,7 +7,7 @@
 #ifndef GOSSIP_CONSUMER_H
 #define GOSSIP_CONSUMER_H
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 /* Saves the first delivery number that may have changed because the store was set back; 0: none.
  * FULL, IO, DAMAGED, NOMEM. */

@@ -10,7 +10,7 @@
 #include "gossip/base/array.h"
 #include "gossip/base/least.h"
 #include "gossip/base/options.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 

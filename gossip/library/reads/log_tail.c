@@ -22,7 +22,7 @@
 
 #include "gossip/clocks/hlc.h"
 #include "gossip/history/rewind.h"
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 /* The last event of an author that has not been shown. */
 struct tail {

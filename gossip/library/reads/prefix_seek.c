@@ -7,6 +7,7 @@
 #include "gossip/base/least.h"
 #include "gossip/history/first_epoch.h"
 #include "gossip/library/reads/reader.h"
+#include "gossip/members/members.h"
 #include "gossip/values/key_index.h"
 
 enum {
@@ -79,13 +80,20 @@ static int step_in_keys(struct walk *walk, const char *prefix)
     return found;
 }
 
+static const char *name_of(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct certificate *certificate = members_certificate(node, key);
+
+    return certificate == NULL ? NULL : certificate->name;
+}
+
 /* A node writes copies in a later epoch, or under a new key that has the name of a cut one. */
 static bool may_have_copies(struct gossip *gossip, const struct author *author)
 {
-    const char *name = host_name_of(gossip, author->stored.key);
+    const char *name = name_of(gossip->node, author->stored.key);
 
     for (const struct author *cut = gossip->node->authors.cut; cut != NULL; cut = cut->next_cut) {
-        const char *other = host_name_of(gossip, cut->stored.key);
+        const char *other = name_of(gossip->node, cut->stored.key);
 
         if (cut != author && (name == NULL || other == NULL || strcmp(name, other) == 0))
             return true;

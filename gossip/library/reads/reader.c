@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/hex.h"
+#include "gossip/library/indexing.h"
 #include "gossip/members/members.h"
 #include "gossip/members/short_token.h"
 #include "gossip/members/standing.h"
@@ -313,7 +314,7 @@ uint64_t readers_first_needed(const struct gossip *gossip)
 
     for (const struct gossip_reader *reader = gossip->readers; reader != NULL;
          reader = reader->next) {
-        if (reader->keep_ms > service_now_ms(gossip) && reader->keep_from < first)
+        if (reader->keep_ms > handle_now_ms(gossip) && reader->keep_from < first)
             first = reader->keep_from;
     }
     return first;
@@ -359,7 +360,7 @@ static int judge_expiry(struct gossip_reader *reader, struct gossip_dot dot)
     int result = key_index_prepare(node);
     int before = 0;
 
-    if (result == GOSSIP_ERR_INDEXING && (result = service_complete_index(reader->gossip)) >= 0)
+    if (result == GOSSIP_ERR_INDEXING && (result = indexing_complete(reader->gossip)) >= 0)
         result = key_index_prepare(node);
     if (result >= 0)
         result = reader_clock(reader, &clock);

@@ -485,27 +485,6 @@ uint64_t values_revision(const struct gossip *gossip)
 
 /* ---- The key of an event. ---- */
 
-static bool holds(const struct event_copy *copy, struct gossip_dot dot)
-{
-    return dot.seq != 0 && copy->record.author == dot.author && copy->record.seq == dot.seq;
-}
-
-int event_frame_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *other,
-                     const struct event_copy **ret_copy, struct frame *ret_frame)
-{
-    const struct event_copy *copy = holds(&gossip->popped, dot) ? &gossip->popped : &gossip->shown;
-    int error = check_readable(gossip);
-
-    if (error >= 0 && !holds(copy, dot)) {
-        copy = other;
-        error = event_copy_read(gossip, dot, other);
-    }
-    if (error >= 0 && !frame_read(copy->record.body, copy->record.body_size, ret_frame))
-        error = GOSSIP_ERR_DAMAGED;
-    *ret_copy = copy;
-    return error;
-}
-
 int gossip_event_key(struct gossip *gossip, struct gossip_dot dot,
                      char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 {

@@ -137,7 +137,7 @@ static void hold_pruning(struct gossip_view *view)
     reader->keep_from = reader->after + !view->has_event;
     if (view->is_unsorted && view->phase == PHASE_LISTING)
         reader->keep_from = 1;
-    reader->keep_ms = view->phase == PHASE_LOST ? 0 : service_now_ms(reader->gossip) + PATIENCE_MS;
+    reader->keep_ms = view->phase == PHASE_LOST ? 0 : handle_now_ms(reader->gossip) + PATIENCE_MS;
 }
 
 uint64_t host_view_unread(const struct gossip_view *view)

@@ -3,7 +3,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 
 enum { WAITING, WITHDRAWN, BEGUN, KNOWN };
 

@@ -1,13 +1,11 @@
-/*
- * The queue of publications: they are checked and copied, wait for a batch, and become results.
- */
-#include "gossip/library/service.h"
+#include "gossip/library/writes/queue.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/options.h"
+#include "gossip/library/handle.h"
 #include "gossip/library/writes/completion.h"
 #include "gossip/sync/leaving.h"
 #include "gossip/values.h"

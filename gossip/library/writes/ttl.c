@@ -57,7 +57,7 @@ void ttl_clear(struct ttl *ttl)
 
 static uint64_t running_ms(const struct gossip *gossip)
 {
-    return service_now_ms(gossip) - gossip->ttl.zero_ms;
+    return handle_now_ms(gossip) - gossip->ttl.zero_ms;
 }
 
 static bool is_own(const struct gossip_node *node, struct gossip_dot dot)
@@ -152,10 +152,10 @@ static int load(struct gossip *gossip)
     struct entry first;
     int found;
 
-    *ttl = (struct ttl){.zero_ms = service_now_ms(gossip),
+    *ttl = (struct ttl){.zero_ms = handle_now_ms(gossip),
                         .unsaved_due = UINT64_MAX,
                         .save_every_ms = SAVE_FIRST_MS,
-                        .save_ms = service_now_ms(gossip) + SAVE_FIRST_MS};
+                        .save_ms = handle_now_ms(gossip) + SAVE_FIRST_MS};
     found = table->ops->scan(table, SPACE_TTL, state_key, sizeof(state_key), take_state, ttl);
     if (found >= 0)
         found = read_next(gossip, &first);
@@ -188,7 +188,7 @@ static int save(struct gossip *gossip)
     floor_need(gossip->node, GOSSIP_NEED_WRITE);
     if (error < 0) {
         ttl->changes.count--;
-        ttl->pause_ms = service_now_ms(gossip) + RETRY_MS;
+        ttl->pause_ms = handle_now_ms(gossip) + RETRY_MS;
         return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;
     }
     table_changes_clear(&ttl->changes);
@@ -200,7 +200,7 @@ static int save(struct gossip *gossip)
         ttl->idle_max_ms = least(2 * ttl->idle_max_ms + SAVE_MS, GOSSIP_TTL_MAX_MS);
     ttl->saved_scanned = ttl->scanned;
     ttl->save_every_ms = least(2 * ttl->save_every_ms, SAVE_MS);
-    ttl->save_ms = service_now_ms(gossip) + ttl->save_every_ms;
+    ttl->save_ms = handle_now_ms(gossip) + ttl->save_every_ms;
     return GOSSIP_OK;
 }
 
@@ -424,7 +424,7 @@ static int look_at_due(struct gossip *gossip)
     }
     if (found != GOSSIP_ERR_INDEXING && found != GOSSIP_ERR_LIMIT)
         return found;
-    ttl->pause_ms = service_now_ms(gossip) + TICK_MS;
+    ttl->pause_ms = handle_now_ms(gossip) + TICK_MS;
     return GOSSIP_OK;
 }
 
@@ -448,7 +448,7 @@ static bool is_at_work(const struct gossip *gossip)
     const struct gossip_node *node = gossip->node;
 
     return gossip->options.transport != NULL && node->keys != NULL && node_keeps_events(node) &&
-           !node->has_left && node->standing.end == NULL && !gossip->is_uncounted &&
+           !node->has_left && node->standing.end == NULL && !gossip->is_start_unsaved &&
            !node_saves_nothing(node) && !gossip->ttl.is_broken &&
            (gossip->ttl.is_loaded || node->deliveries.last_ttl > 0 ||
             node->floor.marks.taken + node->floor.marks.found > 0);
@@ -473,7 +473,7 @@ static uint64_t save_due_ms(const struct ttl *ttl)
 static int work(struct gossip *gossip)
 {
     struct ttl *ttl = &gossip->ttl;
-    uint64_t now = service_now_ms(gossip);
+    uint64_t now = handle_now_ms(gossip);
     int more = 0;
     int error = GOSSIP_OK;
 

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "gossip/library/service.h"
+#include "gossip/library/handle.h"
 #include "gossip/membership.h"
 
 /* The limit for each share (the program, or one socket). It bounds the work, since each run looks
@@ -25,7 +25,7 @@ void unconfirmed_add(struct gossip *gossip, struct publication *publication)
 
     if (smaller != NULL)
         publication = smaller;
-    publication->due_ms = service_now_ms(gossip) + publication->timeout_ms;
+    publication->due_ms = handle_now_ms(gossip) + publication->timeout_ms;
     append(&gossip->unconfirmed, publication);
 }
 
@@ -48,7 +48,7 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count)
 void unconfirmed_settle(struct gossip *gossip, bool gives_up)
 {
     struct publication *next = gossip->unconfirmed.first;
-    uint64_t now_ms = next == NULL ? 0 : service_now_ms(gossip);
+    uint64_t now_ms = next == NULL ? 0 : handle_now_ms(gossip);
 
     gossip->unconfirmed.first = NULL;
     while (next != NULL) {

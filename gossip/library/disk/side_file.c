@@ -1,0 +1,39 @@
+#include "gossip/library/disk/side_file.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/library/handle.h"
+
+int side_file_write(struct gossip *gossip, bool is_saved)
+{
+    struct gossip_store *store = gossip->options.store;
+    struct gossip_side side = {.boot = gossip->node->boot.count};
+    const struct gossip_author_record *own = gossip_node_own(gossip->node);
+    uint64_t have = own->have;
+    bool same_epoch;
+    int error;
+
+    if ((store->ops->abilities & GOSSIP_STORE_SIDE) == 0)
+        return GOSSIP_OK;
+    memcpy(side.epoch, own->epoch, GOSSIP_EPOCH_SIZE);
+    /* Without a network, the first batch saves the boot. The side file must not name the boot
+     * earlier. */
+    if (!gossip->has_side && !is_saved)
+        return GOSSIP_OK;
+    same_epoch = gossip->has_side && memcmp(side.epoch, gossip->side.epoch, GOSSIP_EPOCH_SIZE) == 0;
+    if (is_saved || !same_epoch)
+        gossip->saved_have = is_saved ? have : 0;
+    if (same_epoch && have <= gossip->side.mark)
+        return GOSSIP_OK;
+    /* The lease counts from what is saved. A mark further ahead would show a store that was set
+     * back, if the process ended before this batch is saved. */
+    side.mark = gossip->saved_have + GOSSIP_LEASE < have ? have : gossip->saved_have + GOSSIP_LEASE;
+    side.mark = least(side.mark, GOSSIP_COUNTER_MAX);
+    error = store->ops->write_side(store, &side);
+    if (error < 0)
+        return error;
+    gossip->side = side;
+    gossip->has_side = true;
+    return GOSSIP_OK;
+}

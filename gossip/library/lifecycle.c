@@ -1,0 +1,194 @@
+#include "gossip/library/lifecycle.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/options.h"
+#include "gossip/library/admin/joins.h"
+#include "gossip/library/disk/read_only.h"
+#include "gossip/library/disk/rebuild.h"
+#include "gossip/library/disk/retention.h"
+#include "gossip/library/poison.h"
+#include "gossip/library/reads/consumer.h"
+#include "gossip/library/reads/reader.h"
+#include "gossip/library/service.h"
+#include "gossip/values/key_index.h"
+
+enum {
+    PERIOD_MIN_MS = 10,
+    PERIOD_MAX_MS = 60000,
+    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE | GOSSIP_RESTORABLE_START,
+    /* The options of the first version end here. */
+    OPTIONS_LEAST = offsetof(struct gossip_options, poison_crashes) + sizeof(uint32_t),
+    SAVER_OPS_LEAST = offsetof(struct gossip_saver_ops, discard) + sizeof(void (*)(void)),
+    TABLE_OPS_LEAST = offsetof(struct gossip_table_ops, scan) + sizeof(void (*)(void)),
+};
+
+static int check_options(const struct gossip_options *options)
+{
+    if (options->store == NULL || options->time == NULL || options->identity == NULL ||
+        !joins_are_valid(options->joins, options->join_count) ||
+        options->fanout > GOSSIP_FANOUT_MAX || options->payload_max > GOSSIP_PAYLOAD_MAX ||
+        options->choice > GOSSIP_CHOOSE_MOST_RELIABLE || options->absent_ms > GOSSIP_COUNTER_MAX)
+        return GOSSIP_ERR_INVALID;
+    if ((options->flags & ~(uint64_t)FLAGS_KNOWN) != 0 ||
+        (options->rate_max != 0 && options->rate_max < GOSSIP_RATE_LEAST))
+        return GOSSIP_ERR_INVALID;
+    if ((options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST) ||
+        (options->saver != NULL && options->saver->ops->size < SAVER_OPS_LEAST))
+        return GOSSIP_ERR_INVALID;
+    for (size_t i = GOSSIP_BUDGETS; i < GOSSIP_BUDGETS_ROOM; i++) {
+        if (options->budgets[i] != 0)
+            return GOSSIP_ERR_INVALID;
+    }
+    if (options->period_ms != 0 &&
+        (options->period_ms < PERIOD_MIN_MS || options->period_ms > PERIOD_MAX_MS))
+        return GOSSIP_ERR_INVALID;
+    return GOSSIP_OK;
+}
+
+/* Where each start counts as a reboot, the process makes up a boot of its own. */
+static int choose_boot(struct gossip_options *options)
+{
+    static const uint8_t unknown[GOSSIP_BOOT_ID_SIZE];
+
+    if ((options->flags & GOSSIP_RESTORABLE_START) != 0)
+        options->flags |= GOSSIP_RESTORABLE;
+    else if ((options->flags & GOSSIP_RESTORABLE) == 0 ||
+             memcmp(options->machine_boot, unknown, sizeof(unknown)) != 0)
+        return GOSSIP_OK;
+    return options->time->ops->random(options->time, options->machine_boot, GOSSIP_BOOT_ID_SIZE);
+}
+
+static int copy_options(struct gossip *gossip, const struct gossip_options *options)
+{
+    gossip->options = *options;
+    if (gossip->options.crypto == NULL)
+        gossip->options.crypto = gossip_crypto_sodium();
+    if (gossip->options.table == NULL)
+        gossip->options.table = gossip_store_table(options->store);
+    if (gossip->options.period_ms == 0)
+        gossip->options.period_ms = GOSSIP_PERIOD_MS;
+    if (gossip->options.payload_max == 0)
+        gossip->options.payload_max = GOSSIP_PAYLOAD_DEFAULT;
+    if (gossip->options.fanout == 0)
+        gossip->options.fanout = 1;
+    if (gossip->options.alone_after_ms == 0)
+        gossip->options.alone_after_ms = GOSSIP_ALONE_AFTER_MS;
+    if (options->retention != NULL) {
+        if (!retention_read(options->retention, &gossip->retention))
+            return GOSSIP_ERR_INVALID;
+        gossip->options.retention = &gossip->retention;
+    }
+    if (options->advertised != NULL) {
+        gossip->advertised = *options->advertised;
+        gossip->options.advertised = &gossip->advertised;
+    }
+    gossip->after = options->after;
+    if (gossip->options.poison_crashes == 0)
+        gossip->options.poison_crashes = GOSSIP_POISON_NEVER;
+    gossip->joins = calloc(options->join_count + 1, sizeof(*gossip->joins));
+    if (gossip->joins == NULL)
+        return GOSSIP_ERR_NOMEM;
+    if (options->join_count > 0)
+        memcpy(gossip->joins, options->joins, options->join_count * sizeof(*gossip->joins));
+    gossip->options.joins = gossip->joins;
+    return choose_boot(&gossip->options);
+}
+
+int gossip_create(const struct gossip_options *options, struct gossip **ret_gossip)
+{
+    return lifecycle_create(options, KEY_INDEX_EVERY, 0, ret_gossip);
+}
+
+int lifecycle_create(const struct gossip_options *given, size_t index_every, size_t pack_least,
+                     struct gossip **ret_gossip)
+{
+    struct gossip_options options;
+    struct gossip *gossip;
+    int error = GOSSIP_ERR_INVALID;
+
+    if (options_read(&options, sizeof(options), OPTIONS_LEAST, given))
+        error = check_options(&options);
+    if (error < 0)
+        return error;
+    gossip = calloc(1, sizeof(*gossip));
+    if (gossip == NULL)
+        return GOSSIP_ERR_NOMEM;
+    gossip->index_every = index_every == 0 ? KEY_INDEX_EVERY : index_every;
+    /* A store of the user's has no version by which an earlier release would refuse it. */
+    gossip->pack_least =
+        pack_least == 0 && gossip_store_table(options.store) != NULL ? PACK_LEAST : pack_least;
+    gossip->read_only = options.identity->is_public;
+    error = copy_options(gossip, &options);
+    if (error >= 0)
+        error = rebuild_make_node(gossip, 0, NULL);
+    if (error >= 0)
+        error = room_start(gossip);
+    if (error >= 0)
+        error = consumer_start(gossip);
+    if (error >= 0 && !gossip->read_only)
+        error = rebuild_save_start(gossip);
+    if (error == GOSSIP_ERR_FULL && gossip->node != NULL)
+        error = read_only_start(gossip);
+    if (error >= 0)
+        error = poison_start(gossip);
+    if (error < 0) {
+        gossip_destroy(gossip);
+        return error;
+    }
+    service_watch_stamps(gossip);
+    *ret_gossip = gossip;
+    return GOSSIP_OK;
+}
+
+/* Sends the own events that wait for others to go with them. If this fails, peers ask for them
+ * after the next start. */
+static void send_rest(struct gossip *gossip)
+{
+    struct gossip_transport *transport = gossip->options.transport;
+    struct gossip_effects effects;
+
+    /* There is no node if gossip_create() has failed. */
+    if (transport == NULL || gossip->node == NULL || gossip->failed < 0 || gossip->is_stale ||
+        gossip->is_start_unsaved || gossip_node_take_rest(gossip->node, &effects) < 0 ||
+        effects.datagram_count == 0)
+        return;
+    transport->ops->send(transport, effects.datagrams, effects.datagram_count);
+}
+
+/* See reboot.h. If this fails, the stop counts as a crash, which costs an epoch at most. */
+static void note_clean_stop(struct gossip *gossip)
+{
+    if ((gossip->options.flags & GOSSIP_RESTORABLE) != 0 && gossip->saved_boot > 0 &&
+        gossip->options.transport != NULL && gossip->failed >= 0 && !gossip->is_stale &&
+        !gossip->read_only && gossip->node != NULL && !gossip->node->amnesia.reboot.may_lack_events)
+        (void)handle_save_number(gossip->options.store, "running", 0);
+}
+
+void gossip_destroy(struct gossip *gossip)
+{
+    if (gossip == NULL)
+        return;
+    send_rest(gossip);
+    floor_export_end(gossip);
+    poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
+    note_clean_stop(gossip);
+    poison_clear(gossip);
+    gossip_node_destroy(gossip->node);
+    queue_clear(gossip);
+    notices_clear(&gossip->notices);
+    if (gossip->logged != NULL)
+        notices_clear(gossip->logged);
+    free(gossip->logged);
+    ttl_clear(&gossip->ttl);
+    for (struct gossip_reader *reader = gossip->readers; reader != NULL; reader = reader->next)
+        reader->gossip = NULL;
+    free(gossip->prefix_cache);
+    cursor_clear(&gossip->cursor);
+    event_copy_clear(&gossip->popped);
+    event_copy_clear(&gossip->shown);
+    gossip_vclock_clear(&gossip->clock);
+    free(gossip->joins);
+    free(gossip);
+}

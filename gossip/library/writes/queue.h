@@ -1,0 +1,63 @@
+/*
+ * The queue of publications: they are checked and copied, wait for a batch, and become results.
+ */
+#ifndef GOSSIP_QUEUE_H
+#define GOSSIP_QUEUE_H
+
+#include "gossip/node.h"
+
+/* Who gets the result of a publication. */
+enum requester { REQUESTER_PROGRAM, REQUESTER_SERVER, REQUESTER_TTL };
+
+struct results {
+    struct publication *first;
+    struct publication *last;
+};
+
+/* A publication. It waits, then it is in a batch that is not saved yet, and then it holds its
+ * result. So a result needs no more memory and cannot fail. */
+struct publication {
+    struct publication *next;
+    struct gossip_result result; /* Has its ticket from the start. */
+    struct publish_terms *terms; /* NULL: a plain event. */
+    enum requester requester;
+    unsigned share;                /* As of host_serve(). */
+    struct completion *completion; /* Of a post; else NULL. */
+    uint64_t received_by;          /* As in struct gossip_publication. */
+    bool follows_leaving; /* It was asked for after gossip_leave(), and so writes nothing. */
+    uint64_t timeout_ms;
+    uint64_t due_ms; /* Once it is saved: the end of that time. */
+    size_t size;
+    size_t once_size;  /* 0: it has no once key. */
+    uint8_t payload[]; /* Followed by the once key. */
+};
+
+/* Whether the next publication is to be written. Ends it if it is withdrawn. */
+bool queue_begin_next(struct gossip *gossip);
+
+/* Whether the next publication is a leaving that must wait, because the node may have a fork. */
+bool queue_awaits_mending(const struct gossip *gossip);
+
+/* Whether publications wait behind such a leaving, although they could have their results; and puts
+ * those before it. */
+bool queue_can_overtake(const struct gossip *gossip);
+void queue_overtake(struct gossip *gossip);
+
+/* Turns the first publication into its result. */
+void queue_finish_first(struct gossip *gossip, const struct gossip_result *result);
+
+/* Queues a publication's result for its requester. */
+void queue_hand_out(struct gossip *gossip, struct publication *publication);
+
+/* Like gossip_result_pop(). */
+int queue_pop_result(struct gossip *gossip, enum requester requester,
+                     struct gossip_result *ret_result);
+
+/* Asks for the delete of one value of key, whose time is over. LIMIT, NOMEM. */
+int queue_expire(struct gossip *gossip, const char *key, struct gossip_dot dot, uint32_t tag,
+                 uint64_t ttl_ms);
+
+/* Frees all publications and results. */
+void queue_clear(struct gossip *gossip);
+
+#endif
