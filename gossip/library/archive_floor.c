@@ -1,8 +1,8 @@
 #include "gossip/library/archive_floor.h"
 
+#include "gossip/base/options.h"
 #include "gossip/library/indexing.h"
 #include "gossip/state/outbox.h"
-#include "gossip/base/options.h"
 
 void archive_floor_show(struct gossip_archive_floor floor, struct gossip_archive_floor *ret_floor)
 {

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "gossip/library/handle.h"
 #include "gossip/history/first_epoch.h"
+#include "gossip/library/handle.h"
 #include "gossip/members/members.h"
 
 bool author_is_first_epoch(const struct gossip *gossip, uint32_t author)

@@ -234,8 +234,10 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     gossip->deadline_ms = effects.deadline_ms;
     if (!MUSEUM(SEND_EARLY))
         show(gossip, &effects);
-    if (gossip->checks > 0)
+    if (gossip->checks > 0) {
         gossip_node_check(gossip->node, gossip->checks++);
+        room_check(gossip);
+    }
     return GOSSIP_OK;
 }
 

@@ -84,6 +84,7 @@ static void too_few_receipts_confirm_nothing(struct story *story)
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[0]), GOSSIP_OK);
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[1]), GOSSIP_ERR_LIMIT);
     assert_int_equal(ask_for_receipts(gossip, 0, &tickets[1]), GOSSIP_OK);
+    gossip->checks = 0; /* room_check() knows that a store in memory cannot be full. */
     gossip->node->space.is_at_limit = gossip->room.is_full = true;
     assert_int_equal(gossip_run(gossip), GOSSIP_OK);
     assert_null(gossip->unconfirmed.first); /* What is refused waits for no receipt. */

@@ -217,7 +217,8 @@ static void ordinary_batch_leaves_the_reserve(struct story *story)
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_WRITE);
     gossip->read_only = true;
-    gossip->room.retry.due_ms = UINT64_MAX;
+    gossip->room.retry.due_ms = handle_now_ms(gossip) + RETRY_MOST_MS;
+    room_brief(gossip);
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
 
     room_note_full(gossip, false); /* Not even the reserve was enough. */

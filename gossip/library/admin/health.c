@@ -13,8 +13,8 @@
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/gap.h"
 #include "gossip/sync/catch_up.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/readiness.h"
 

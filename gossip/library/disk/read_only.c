@@ -149,7 +149,7 @@ static int probe(struct gossip *gossip)
     if (is_freed && (room->hit_limit || retry->failures < TRUSTED_FAILURES_MAX))
         return GOSSIP_OK;
     if (room->hit_limit)
-        return room_check_freed(gossip);
+        return room_probe_limit(gossip);
     /* Without a limit the store watches a full disk, and room_work() learns when it has room. */
     if (gossip->options.store_max == 0 && room->is_full && !is_freed)
         return GOSSIP_ERR_FULL;

@@ -1,10 +1,10 @@
 #include "gossip/library/disk/retention.h"
 
 #include "gossip/base/options.h"
-#include "gossip/floors/repack.h"
-#include "gossip/floors/floor_store.h"
 #include "gossip/floors/compaction.h"
+#include "gossip/floors/floor_store.h"
 #include "gossip/floors/prune.h"
+#include "gossip/floors/repack.h"
 #include "gossip/library/disk/read_only.h"
 #include "gossip/library/disk/rebuild.h"
 #include "gossip/library/reads/reader.h"

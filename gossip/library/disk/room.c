@@ -7,8 +7,8 @@
 #include "gossip/floors/prune.h"
 #include "gossip/floors/reclaimable.h"
 #include "gossip/history/once.h"
-#include "gossip/library/reads/reader.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/reads/reader.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"
@@ -178,12 +178,13 @@ void room_note_full(struct gossip *gossip, bool is_floor)
         return; /* A full disk is no reason to prune. */
     if (room->is_full && !is_floor)
         return; /* The store is simply at its limit, and the batch was not too large. */
+    /* If we want the whole store free already, more pruning cannot help, and nobody waits. */
     quota->wait_ms = quota->wanted < usage.usable ? now_ms + WAIT_MS : 0;
     quota->kept = GOSSIP_KEPT_FOR_NOW;
     want_more(gossip, usage.usable);
 }
 
-int room_check_freed(struct gossip *gossip)
+int room_probe_limit(struct gossip *gossip)
 {
     struct gossip_usage usage;
     int error = measure(gossip, &usage);
@@ -276,6 +277,8 @@ int room_has_export(struct gossip *gossip)
     error = measure(gossip, &usage);
     if (error < 0)
         return error;
+    /* An export is about as large as the store, so both must fit twice: with the other files into
+     * the limit, and as the store's whole file into what is usable. */
     return gossip->room.others + usage.used <= gossip->options.store_max / 2 &&
            2 * (usage.used + usage.free) <= less(usage.usable, step_of(gossip));
 }
@@ -303,9 +306,9 @@ static bool waits_with_once(const struct gossip *gossip)
 
 bool room_pruning_must_wait(const struct gossip *gossip, bool ignores_exports)
 {
-    return (gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms &&
-            !ignores_exports) ||
-           waits_with_once(gossip);
+    bool is_exporting = gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms;
+
+    return (is_exporting && !ignores_exports) || waits_with_once(gossip);
 }
 
 /* A value takes more room below the floor than as an event. So in a full store, pruning can fail
@@ -405,6 +408,7 @@ static uint64_t revision_of(const struct gossip *gossip, const struct gossip_usa
            gossip->room.quota.may_use_reserve;
 }
 
+/* Prunes one slice of the oldest events, whatever the program wants to keep. */
 static int force_slice(struct gossip *gossip, const struct gossip_usage *usage)
 {
     const struct gossip_retention all = {.size = sizeof(all), .values_max = SLICE_VALUES};
@@ -429,6 +433,7 @@ static int force_slice(struct gossip *gossip, const struct gossip_usage *usage)
         quota->wait_ms = 0;
     quota->kept = pruned.kept;
     if (error == GOSSIP_ERR_FULL) {
+        /* Count the live size anew. Until that is done, writes wait: it may free the reserve. */
         if (!quota->is_blocked)
             quota->live_size = (struct live_size){.last = quota->live_size.last};
         quota->is_blocked = true;
@@ -436,6 +441,7 @@ static int force_slice(struct gossip *gossip, const struct gossip_usage *usage)
         quota->blocked_at = revision_of(gossip, usage);
         quota->blocked_ms = quota->kept == GOSSIP_KEPT_NOTHING ? node->now_ms + BLOCKED_MS : 0;
     }
+    /* The values that have just gone below the floor have done their growing. */
     quota->live_size.last.growth =
         less(quota->live_size.last.growth, less(node->floor.marks.kept, kept) * WEIGHT_OF_PROOF);
     if (pruned.events == 0)
@@ -496,6 +502,7 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
                     &(struct gossip_notice){.kind = GOSSIP_NOTICE_LIMIT_NEAR, .number = most});
         gossip_members_ask(gossip);
     }
+    /* It is left at a lower level, so that the notice does not repeat. */
     quota->is_near = usage->used > most / 5 * (quota->is_near ? 3 : 4);
     quota->kept = GOSSIP_KEPT_FOR_NOW;
     for (unsigned i = 0; i < SLICES_MAX && error >= 0 && has_slice(gossip, usage->used > most);
@@ -528,11 +535,12 @@ static int count_live_size(struct gossip *gossip, const struct gossip_usage *usa
     bool could_use_reserve = quota->may_use_reserve;
     int more = 0;
 
-    if (usage->used > usage->usable / 8)
+    if (usage->used > usage->usable / 8) /* A store that is almost empty is not worth the reads. */
         more = live_size_work(gossip->node, &quota->live_size);
     else
         quota->live_size = (struct live_size){0};
     quota->is_blocked = quota->is_blocked && usage->used > prunes_at(gossip, usage);
+    /* If the values fit below the level of pruning, pruning will give the reserve back. */
     quota->may_use_reserve = quota->is_blocked && quota->live_size.due_ms != 0 &&
                              quota->live_size.last.bytes < less(usage->usable, 2 * step_of(gossip));
     room->is_due = room->is_due || more > 0 || (quota->may_use_reserve && !could_use_reserve);
@@ -633,6 +641,28 @@ int room_work(struct gossip *gossip)
         floor_retry_watch_store(&room->floor_retry, usage.used + room->others, now_ms);
     room_brief(gossip);
     return error < 0 ? error : shrink(gossip, &usage);
+}
+
+void room_check(const struct gossip *gossip)
+{
+    const struct space *space = &gossip->node->space;
+    const struct room *room = &gossip->room;
+    const struct quota *quota = &gossip->room.quota;
+
+    assert(space->is_read_only == gossip->read_only);
+    assert(space->is_at_limit == room->is_full);
+    if (room->is_exhausted || gossip->is_start_unsaved)
+        assert(gossip->read_only && !space->has_reserve);
+    if (room->is_jammed)
+        assert(gossip->read_only || room->is_full || room->floor_retry.failures > 0);
+    if (!room->is_held)
+        assert(!room->is_due && !room->is_full && !room->hit_limit && !space->has_reserve);
+    if (gossip->options.store_max == 0)
+        assert(quota->pruned == 0 && !quota->is_near && room->overdraft.bytes == 0);
+    assert(quota->is_blocked || !quota->may_use_reserve);
+    assert(room->overdraft.bytes == 0 || room->overdraft.bytes == gossip->options.store_spare);
+    assert(room->retry.due_ms <= handle_now_ms(gossip) + RETRY_MOST_MS);
+    assert(room->floor_retry.due_ms <= handle_now_ms(gossip) + FLOOR_RETRY_PAUSE_MAX_MS);
 }
 
 int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)

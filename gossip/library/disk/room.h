@@ -1,6 +1,52 @@
 /*
- * Keeps a node within its room: prunes when gossip_options.store_max demands it, and gives free
- * room back. docs/how-to/disk.md.
+ * Room: what a node does when its store reaches gossip_options.store_max, or its disk is full.
+ *
+ * THE PROBLEM
+ *
+ * A node makes room by pruning, but pruning needs room itself: it is a commit, and a value takes
+ * more room below the floor than as an event. Pruning also needs members to confirm the oldest
+ * events, and they may be full too. A failed save leaves the core ahead of its store. And without a
+ * limit, only a write shows whether a full disk has room again. Through all this the node must go
+ * on answering, lose nothing that it has acknowledged, and come back by itself.
+ *
+ * THE STATES
+ *
+ * A store with a limit has levels, a step apart (step_of()). They let the node act before a save
+ * fails. A store without a limit goes straight from roomy to full, when the store says so.
+ *
+ *   roomy       There is nothing to do.
+ *   near        A fifth is left before pruning begins (quota.is_near). The user gets a notice.
+ *   pruning     Less than two steps are left. After each batch the node prunes its oldest events,
+ *               whatever the program wanted to keep.
+ *   full        Less than one step is left (is_full), and that is kept for the events of peers. A
+ *               write waits while pruning makes progress, and otherwise fails. Deletes go on.
+ *
+ * Apart from its level, a node is in one of these states. read_only.c changes them.
+ *
+ *   writable    A save that finds no room makes the node read-only.
+ *   read-only   The core is rebuilt from the store (gossip.read_only). It answers peers and
+ *               programs, but fetches no events. Deletes and changes of members use the store's
+ *               reserve. After a pause (retry.h) and a sign of room, the node is writable again.
+ *   exhausted   Read-only, and the reserve has run out too (is_exhausted). Only pruning is left.
+ *   unsaved     Read-only from its start, which had no room (gossip.is_start_unsaved). The node
+ *               sends and prunes nothing until a retry has saved that start.
+ *
+ * A node without room is "jammed" if members hold its pruning back. It says so in its receipts, and
+ * jammed nodes stop waiting for each other. A floor that does not fit has pauses of its own
+ * (floor_retry.h), and the repair of a fork may exceed the limit (overdraft.h).
+ *
+ * THE RULES
+ *
+ *   1. The core knows whether the node is read-only or full: room_brief() follows each change.
+ *   2. Only a read-only node is exhausted, or has an unsaved start. Then it has no reserve.
+ *   3. Only a node that lacks room is jammed.
+ *   4. A store without a reserve is never measured. Its node only retries.
+ *   5. Only a limit makes a node prune unasked. A full disk is no reason.
+ *   6. Pruning uses the reserve for deletes only after it has failed without it.
+ *   7. An overdraft is all of gossip_options.store_spare, or nothing.
+ *   8. Each pause has a bound, so the node always tries again.
+ *
+ * room_check() asserts these rules. docs/how-to/disk.md tells what users see.
  */
 #ifndef GOSSIP_ROOM_H
 #define GOSSIP_ROOM_H
@@ -85,7 +131,7 @@ void room_note_floor_taken(struct gossip *gossip);
 
 /* Whether store_max leaves more free than when a save last hit it: OK, FULL, or another error of
  * the store. */
-int room_check_freed(struct gossip *gossip);
+int room_probe_limit(struct gossip *gossip);
 
 /* Whether publications have no room, and wait because the node is making some; and whether the
  * limit refuses them instead. */
@@ -112,5 +158,8 @@ bool room_may_skip_export(const struct gossip *gossip);
 /* Does a slice of work, right after a batch. DAMAGED, IO, NOMEM. */
 bool room_has_work(const struct gossip *gossip);
 int room_work(struct gossip *gossip);
+
+/* Asserts the rules above. Virtual worlds call it between two batches. */
+void room_check(const struct gossip *gossip);
 
 #endif

@@ -4,8 +4,8 @@
 #ifndef GOSSIP_READS_READER_H
 #define GOSSIP_READS_READER_H
 
-#include "gossip/library/reads/lost_writes.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/reads/lost_writes.h"
 #include "gossip/library/reads/prefix_seek.h"
 
 struct gossip_reader {

@@ -7,9 +7,9 @@
 #include "gossip/base/options.h"
 #include "gossip/library/handle.h"
 #include "gossip/library/writes/completion.h"
+#include "gossip/membership.h"
 #include "gossip/sync/leaving.h"
 #include "gossip/values.h"
-#include "gossip/membership.h"
 
 enum {
     /* These two limits hold for each share: the program, or one socket. */
