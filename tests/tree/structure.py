@@ -536,7 +536,8 @@ def circles(root, build, nm="nm", allowed=None):
 
 
 def mapped(root):
-    """docs/architecture.md has every layer, the highest first, and each file of ROWS in its row."""
+    """docs/architecture.md has every layer, the highest first, and each file of ROWS in its row. Each
+    file that it lists below the heading of a folder is there."""
     text = (root / "docs/architecture.md").read_text(encoding="utf-8")
     shown = re.findall(r"^\| `(\w+)/([\w/]*)` \|", text, re.M)
     for folder, names in LAYERS.items():
@@ -548,6 +549,10 @@ def mapped(root):
         listed = {(name, int(row)) for row, name in re.findall(r"^\| (\d+) \| `(\w+)(?:\.c|/)` \|", section, re.M)}
         for name, row in sorted(listed ^ {(name, row) for name, (row, _) in places.items()}):
             yield f"docs/architecture.md: differs from ROWS about {name} in row {row} of {folder}/"
+    for folder, section in re.findall(r"^### `([\w/]+)`\n(.*?)(?=^#)", text, re.M | re.S):
+        for name in re.findall(r"`(.*?)`", " ".join(re.findall(r"^\| (.*?) \|", section, re.M))):
+            if (root / folder).is_dir() and not (root / folder / name).is_file():
+                yield f"docs/architecture.md: there is no {folder}{name}"
 
 
 def without_code(text):

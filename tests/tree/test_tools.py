@@ -246,6 +246,8 @@ class Structure(unittest.TestCase):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
         self.check(structure.mapped, {"docs/architecture.md": page.replace("| `cmd/args/` |", "|")},
                    "in cmd/")
+        self.check(structure.mapped, {"docs/architecture.md": page + "### `docs/`\n| `gone.c` | x |\n#"},
+                   "no docs/gone.c")
 
     def test_links(self):
         good = {"docs/a.md": "# A `b`, c\n[x](#a-b-c) [y](../README.md) [z](https://example.org)\n",
