@@ -18,6 +18,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/typed.h"
 #include "gossip/library/host.h"
+#include "store/base/files.h"
 
 enum { EXPLANATION_SIZE = 1024, KEY_ROOM = 16384 };
 
@@ -435,9 +436,8 @@ static int hold_room(const struct directory *directory)
     file = directory_create(directory, name);
     if (file < 0)
         return -1;
-    error =
-        unlinkat(directory->descriptor, name, 0) < 0 ? errno : posix_fallocate(file, 0, KEY_ROOM);
-    if (error == 0 || error == EOPNOTSUPP)
+    error = unlinkat(directory->descriptor, name, 0) < 0 ? errno : file_allocate(file, 0, KEY_ROOM);
+    if (error == 0)
         return file;
     close(file);
     errno = error;

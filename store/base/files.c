@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "gossip/base/least.h"
 #include "gossip/gossip.h"
 #include "store/base/lock.h"
 #include "store/base/owner.h"
@@ -252,24 +253,52 @@ static int real_overwrite(struct file_system *files, const char *path, const uin
     return write_file(files, path, 0, bytes, size, false, explanation);
 }
 
+static int write_zeroes(int descriptor, off_t from, off_t to)
+{
+    static const uint8_t zeroes[4096];
+
+    while (from < to) {
+        ssize_t written = pwrite(descriptor, zeroes, least(to - from, sizeof(zeroes)), from);
+
+        if (written < 0 && errno != EINTR)
+            return errno;
+        from += written < 0 ? 0 : written;
+    }
+    return 0;
+}
+
+int file_allocate(int descriptor, off_t from, off_t to)
+{
+    int number = 0;
+
+    /* A signal ends the call on some file systems, and takes all its work back. */
+    while (number == 0 && from < to) {
+        off_t step = (off_t)least(to - from, ALLOCATED_AT_ONCE);
+
+        number = posix_fallocate(descriptor, from, step);
+        from += number == 0 ? step : 0;
+        number = number == EINTR ? 0 : number;
+    }
+    /* Some file systems, such as ext3, lack the call. glibc then writes by itself, but musl does
+     * not. */
+    return number == EOPNOTSUPP ? write_zeroes(descriptor, from, to) : number;
+}
+
+bool file_has_holes(const struct file_system *files, const char *path)
+{
+    struct stat status;
+
+    return file_system_is_real(files) && stat(path, &status) == 0 &&
+           status.st_blocks * 512 < status.st_size;
+}
+
 static int real_allocate(struct file_system *files, const char *path, uint64_t size,
                          struct explanation *explanation)
 {
     int descriptor = owner_open(path, O_RDWR, owner_for(files, path));
     off_t before = descriptor < 0 ? -1 : lseek(descriptor, 0, SEEK_END);
-    int number = before < 0 ? errno : 0;
+    int number = before < 0 ? errno : file_allocate(descriptor, before, (off_t)size);
 
-    /* A signal ends the call on some file systems, and takes all its work back. */
-    for (off_t end = before; number == 0 && end < (off_t)size;) {
-        off_t step = (off_t)size - end < ALLOCATED_AT_ONCE ? (off_t)size - end : ALLOCATED_AT_ONCE;
-
-        number = posix_fallocate(descriptor, end, step);
-        end += number == 0 ? step : 0;
-        number = number == EINTR ? 0 : number;
-    }
-    /* A file system that cannot allocate has no reserve, and works all the same. */
-    if (number == EOPNOTSUPP)
-        number = 0;
     if (before >= 0 && ftruncate(descriptor, number == 0 ? (off_t)size : before) < 0 && number == 0)
         number = errno;
     if (descriptor >= 0)

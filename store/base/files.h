@@ -129,6 +129,13 @@ int file_error(int number);
  * path, also says how to repair that. Returns the enum gossip_error. */
 int file_failed(struct explanation *explanation, const char *path, const char *doing);
 
+/* Gives an open file, which ends at from, real blocks up to the offset to. Returns 0 or an errno.
+ * After a failure the file may have a part of them. */
+int file_allocate(int descriptor, off_t from, off_t to);
+
+/* Whether a real file takes less of the disk than its size. */
+bool file_has_holes(const struct file_system *files, const char *path);
+
 /* Makes the names in an open directory durable. Also true if the file system cannot sync
  * directories: SQLite ignores that too. */
 bool file_sync_names(int directory);

@@ -176,6 +176,10 @@ void sqlite_room_limit(struct sqlite_room *room, uint64_t bytes)
     if (!room->is_held)
         database->files->ops->examine(database->files, room->reserve_path, &kind, &room->reserve,
                                       &ignored);
+    /* A reserve with holes, as in a sparse copy, holds no room. The next save makes a real one. */
+    if (!room->is_held && file_has_holes(database->files, room->reserve_path) &&
+        database->files->ops->allocate(database->files, room->reserve_path, 0, &ignored) >= 0)
+        room->reserve = 0;
     room->is_held = true;
     room->limit = bytes;
     if (room->is_lent && database->failure == GOSSIP_OK)

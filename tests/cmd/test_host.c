@@ -47,6 +47,7 @@ static unsigned calls;
 static unsigned first_failing; /* 0: none. */
 static bool fails_on;          /* Later calls fail too. */
 static bool fails_to_write;
+static bool lacks_fallocate; /* As musl does on ext3. */
 static int sqlite_version;
 
 static bool is_refused(void)
@@ -89,6 +90,8 @@ int __wrap_posix_fallocate64(int descriptor, off_t offset, off_t size)
 {
     static unsigned count;
 
+    if (lacks_fallocate)
+        return EOPNOTSUPP;
     return count++ % 2 == 0 ? EINTR : __real_posix_fallocate64(descriptor, offset, size);
 }
 
@@ -714,12 +717,35 @@ static void test_not_written_means_not_written(void **state)
     gossip_transport_close(silent);
 }
 
+static void write_with_reserve(void)
+{
+    struct stat status;
+
+    assert_int_equal(start("--alone-after 1ms"), GOSSIP_OK);
+    assert_int_equal(hear(say("POST /v1/events", "one")), 200);
+    assert_int_equal(stat("a/store.db.reserve", &status), 0);
+    assert_in_range(status.st_size, 1, status.st_blocks * 512);
+    close_server();
+}
+
+static void test_reserve_holds_blocks(void **state)
+{
+    (void)state;
+    lacks_fallocate = true;
+    write_with_reserve();
+    assert_int_equal(truncate("a/store.db.reserve", 0), 0);
+    assert_int_equal(truncate("a/store.db.reserve", 16 << 20), 0);
+    write_with_reserve();
+    lacks_fallocate = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_rude_program, enter, leave),
         cmocka_unit_test_setup_teardown(test_files_stay_in_their_place, enter, leave),
         cmocka_unit_test_setup_teardown(test_old_sqlite_is_named, enter, leave),
+        cmocka_unit_test_setup_teardown(test_reserve_holds_blocks, enter, leave),
         cmocka_unit_test_setup_teardown(test_each_descriptor_may_lack, enter, leave),
         cmocka_unit_test_setup_teardown(test_not_written_means_not_written, enter, leave),
     };
