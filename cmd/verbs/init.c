@@ -1,9 +1,11 @@
 /* `gossip init` and `gossip join`. */
 #include "cmd/args/command.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,6 +31,25 @@ static bool check_name(struct command_line *line, const char *name)
     return !line->ended;
 }
 
+/* Under `sudo -E`, root has the home of a user, whose other programs need these folders too. So
+ * root makes a folder as the owner of its parent. A chown() afterwards could be led to another
+ * folder. */
+static void make_folder(int parent, const char *name)
+{
+    struct stat status;
+    bool is_for_other = geteuid() == 0 && fstat(parent, &status) == 0 && status.st_uid != 0;
+
+    if (is_for_other) {
+        setfsgid(status.st_gid);
+        setfsuid(status.st_uid);
+    }
+    (void)mkdirat(parent, name, 0700);
+    if (is_for_other) {
+        setfsuid(0);
+        setfsgid(getegid());
+    }
+}
+
 /* A new user may lack the folders above the default directory. A failure shows at the next step. */
 static void make_parents(const struct command_line *line)
 {
@@ -38,9 +59,16 @@ static void make_parents(const struct command_line *line)
     /* Messages advise `init --dir` with this path, so it counts even if it is named. */
     if (!usual || strcmp(line->directory, usual) != 0)
         return;
-    for (const char *at = line->directory; (at = strchr(at + 1, '/')) != NULL;) {
-        snprintf(path, sizeof(path), "%.*s", (int)(at - line->directory), line->directory);
-        (void)mkdir(path, 0700);
+    for (const char *at = usual, *end; (end = strchr(at + 1, '/')) != NULL; at = end) {
+        int parent;
+
+        snprintf(path, sizeof(path), "%.*s/", (int)(at - usual), usual);
+        parent = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        if (parent < 0)
+            return;
+        snprintf(path, sizeof(path), "%.*s", (int)(end - at - 1), at + 1);
+        make_folder(parent, path);
+        close(parent);
     }
 }
 

@@ -27,6 +27,16 @@ class DefaultsTest(CommandFixture):
         self.assertRegex(self.call("node", "--check").out.decode(),
                          r"share/gossip +# default\n(.*\n)*listen = :7001 +# default")
 
+    def test_root_leaves_the_folders_of_a_home_to_its_user(self):
+        if os.geteuid() != 0:
+            self.skipTest("only root can use the home of another user")
+        home = self.path("home")
+        os.mkdir(home)
+        os.chown(home, 4242, 4243)
+        self.check(self.call("init", HOME=home + "/"), OK)
+        made = [os.stat(os.path.join(home, name)) for name in (".local", ".local/share", ".local/share/gossip")]
+        self.assertEqual([(each.st_uid, each.st_gid) for each in made], [(4242, 4243)] * 2 + [(0, os.getegid())])
+
     def test_the_advice_to_a_new_user_works(self):
         advice = self.call("node").err.split("`")[1]
         self.check(self.call(*advice.split()[1:]), OK)
