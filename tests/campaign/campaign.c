@@ -764,6 +764,25 @@ static void observe(void *context, unsigned node)
     living_judge_removals(context, node);
 }
 
+/* A judged world is quiet, but a lab script may end at any moment. So the nodes get work again, and
+ * the sanitizers see them close in the middle of it. The verdict does not depend on this. */
+static void begin_last_work(struct campaign *campaign)
+{
+    enum { ROUNDS_MAX = 12 };
+    struct world *world = campaign->world;
+    uint64_t rounds = 1 + splitmix_below(&campaign->lots, ROUNDS_MAX);
+
+    world_set_tap(world, NULL, NULL);
+    world_set_observer(world, NULL, NULL);
+    world_set_application(world, NULL, NULL);
+    world_set_narrator(world, NULL, NULL);
+    for (uint64_t round = 0; round < rounds && world_is_sound(world); round++) {
+        for (unsigned i = 0; i < world_nodes(world); i++)
+            world_publish(world, i, "last", 4);
+        world_run(world, 1);
+    }
+}
+
 void campaign_run(const struct plan *plan, world_narrator *narrator, void *context,
                   struct campaign_result *ret_result)
 {
@@ -817,6 +836,7 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     ret_result->coverage = campaign.coverage;
     writers_destroy(campaign.writers);
     programs_destroy(campaign.programs);
+    begin_last_work(&campaign);
     for (unsigned i = 0; i < world_nodes(world); i++)
         ready_clear(&campaign, i);
     world_destroy(world);
