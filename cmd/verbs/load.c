@@ -31,7 +31,7 @@ struct loading {
     bool only_checks;
     const char *directory;
     const char *name;
-    uint64_t total; /* Keys in the file; 0 for a pipe. */
+    uint64_t total; /* Rows in the file; 0 for a pipe until its end. */
     uint64_t written;
     uint64_t skipped;
     uint64_t repeated; /* Rows that are left out, since their key comes again. */
@@ -315,6 +315,7 @@ static enum exit_code add_all(struct loading *loading)
             loading->repeated++;
         ticker_count("keys", place, loading->total);
     }
+    loading->total = place;
     return code == EXIT_OK ? finish_file(loading) : code;
 }
 
@@ -371,6 +372,7 @@ static enum exit_code report(const struct loading *loading, bool json)
         if (loading->only_checks)
             preview_put_counts(&loading->preview, &text);
         undo_hint_put(&loading->hint, &text);
+        json_put_number(&text, "rows", loading->total);
         json_close_line(&text);
     } else {
         text_print(&text, "%" PRIu64 " key%s: %" PRIu64 " written, %" PRIu64 " skipped\n", keys,
@@ -470,13 +472,14 @@ const struct command command_load = {
         "`consul kv export`. Needs a running node.\n",
     .notes =
         "A file is checked before anything is written; a pipe is loaded up to its first bad\n"
-        "line. Each row of CSV must fit the header, and a row has at most 16 MiB. If a file\n"
-        "repeats a key, load warns, and writes only the last value. A value of JSON that is no\n"
-        "string is stored as it is written. A view's conflicts and deletes are repeated, and\n"
-        "each ttl begins anew.\n"
+        "line. Each row of CSV must fit the header. If key and value are the first two columns,\n"
+        "a row may leave out its last cells. A row has at most 16 MiB. If a file repeats a key,\n"
+        "load warns, and writes only the last value. A value of JSON that is no string is stored\n"
+        "as it is written. A view's conflicts and deletes are repeated, and each ttl begins anew.\n"
         "\n"
         "Loading is not atomic, and leaves other keys alone. `gossip undo` takes it back.\n",
-    .json = "{\"keys\":3,\"written\":2,\"skipped\":1}, with the range for undo if anything was "
+    .json = "{\"keys\":3,\"written\":2,\"skipped\":1,\"rows\":3}, where rows counts all rows that "
+            "were read; with the range for undo if anything was "
             "written, and the number of repeated rows if there are any; --check adds new, changed, "
             "deleted and equal",
     .options = options,

@@ -13,6 +13,9 @@ enum { TITLES_MAX = 20, HEADER_LINES_MAX = 100 };
 
 #define QUOTE_IT "put quotes around a value with separators"
 
+static const char separators[] = ",;\t|";
+enum { SEPARATORS = sizeof(separators) - 1, ALL_SEPARATORS = (1 << SEPARATORS) - 1 };
+
 /* Where the reader is in a cell. */
 enum cell { CELL_START, CELL_BARE, CELL_QUOTED, CELL_CLOSED, CELL_BROKEN };
 
@@ -47,7 +50,8 @@ static bool add_line(struct load_csv *csv)
         (typed_compressor(line->data, line->size) || strncmp(line->data, "PK\3\4", 4) == 0))
         return load_input_refuse(input,
                                  "this is compressed, or a workbook; unpack it, or save it as CSV");
-    return load_input_check_text(input, line);
+    return load_input_check_text(
+        input, &(struct text){.data = line->data + before, .size = line->size - before});
 }
 
 static bool read_line(struct load_csv *csv)
@@ -144,42 +148,77 @@ static bool has_odd_quotes(const char *line)
     return is_odd;
 }
 
-/* The separator is the one under which a line is the header. Returns whether the line is none so
- * far, but ends within a quoted cell. */
-static bool try_separators(struct load_csv *csv, const char *line)
+/* The separator is the one under which a line is the header. Returns the separators under which the
+ * line is none so far, but ends within a quoted cell: a bit for each. */
+static unsigned try_separators(struct load_csv *csv, const char *line, unsigned tried)
 {
-    bool is_open = false;
+    unsigned open = 0;
 
-    for (const char *separator = ",;\t|"; *separator; separator++) {
+    for (unsigned i = 0; i < SEPARATORS; i++) {
         enum cell state;
 
-        csv->separator = *separator;
+        if (!(tried & 1u << i))
+            continue;
+        csv->separator = separators[i];
         csv->trims = true;
         state = split(csv, line, CELL_START);
         if (state == CELL_START && is_header(csv)) {
-            csv->trims = is_spaced(line, *separator);
+            csv->trims = is_spaced(line, csv->separator);
             note_ignored(csv);
-            return false;
+            return 0;
         }
-        is_open = is_open || state == CELL_QUOTED;
+        open |= (unsigned)(state == CELL_QUOTED) << i;
     }
     csv->separator = '\0';
-    return is_open && has_odd_quotes(line);
+    return open;
 }
 
+/* Of the separators under which a cell is open, those under which it still is after line. */
+static unsigned stay_open(struct load_csv *csv, const char *line, unsigned open)
+{
+    for (unsigned i = 0; i < SEPARATORS && strchr(line, '"'); i++) {
+        csv->separator = separators[i];
+        csv->cells.size = 0;
+        if ((open & 1u << i) && split(csv, line, CELL_QUOTED) != CELL_QUOTED)
+            open &= ~(1u << i);
+    }
+    csv->separator = '\0';
+    return open;
+}
+
+/* This is much faster than splitting the line. A file doubles the quotes of a name. */
+static bool may_name_keys(const struct load_csv *csv, const char *line)
+{
+    const char *name = csv->input->source->names[LOAD_KEY];
+
+    return strchr(name, '"') || strcasestr(line, name);
+}
+
+/* A quoted name may have several lines. All of them are split again only when the row ends, which
+ * it does once for each separator. */
 static void find_header(struct load_csv *csv)
 {
-    size_t last = 0; /* Where the last line begins. */
+    unsigned open = try_separators(csv, line_without_mark(csv), ALL_SEPARATORS);
+    bool is_odd = has_odd_quotes(line_without_mark(csv));
 
-    for (unsigned lines = 1; try_separators(csv, line_without_mark(csv)); lines++) {
+    for (unsigned lines = 1; open && is_odd && lines < HEADER_LINES_MAX; lines++) {
+        size_t last = csv->line.size; /* Where the next line begins. */
+        unsigned before = open;
+
+        if (!add_line(csv))
+            break;
+        open = stay_open(csv, csv->line.data + last, open);
+        is_odd ^= has_odd_quotes(csv->line.data + last);
+        try_separators(csv, line_without_mark(csv), before & ~open);
+        if (csv->separator)
+            return;
         /* The open quote may belong to a title, and never be closed. */
-        if (last > 0 && !try_separators(csv, csv->line.data + last) && csv->separator) {
-            csv->titles += lines - 1;
+        if (open && is_odd && may_name_keys(csv, csv->line.data + last))
+            try_separators(csv, csv->line.data + last, ALL_SEPARATORS);
+        if (csv->separator) {
+            csv->titles += lines;
             return;
         }
-        last = csv->line.size;
-        if (lines == HEADER_LINES_MAX || !add_line(csv))
-            break;
     }
     csv->titles += !csv->separator && strncmp(line_without_mark(csv), "sep=", 4) != 0;
 }
@@ -222,8 +261,7 @@ static bool looks_split(const struct load_csv *csv, const char *left, const char
            !csv->has_points && !has_decimals(left) && isdigit((unsigned char)*right);
 }
 
-/* A row has an empty cell more than the header. Either it just ends with a separator, or a cell is
- * split and the last column is empty. */
+/* Whether the key, the value or a cell before them may be split. The row has a cell after both. */
 static bool may_be_shifted(const struct load_csv *csv)
 {
     const char *left = csv->cells.data;
@@ -239,35 +277,58 @@ static bool may_be_shifted(const struct load_csv *csv)
     return false;
 }
 
+static bool refuse_unlike(struct load_csv *csv, size_t count, const struct load_shape *other)
+{
+    return load_input_refuse(csv->input,
+                             "the row has %zu cells, but line %" PRIu64
+                             " has %zu; give all rows the same cells, and " QUOTE_IT,
+                             count, other->line, other->cells);
+}
+
+/* Many programs leave out the empty cells at the end of a row. But if another column stands before
+ * the key or the value, the missing cell could be that column's. */
+static bool may_be_short(const struct load_csv *csv, size_t count)
+{
+    return count >= LOAD_COLUMNS && csv->columns[LOAD_KEY] < LOAD_COLUMNS &&
+           csv->columns[LOAD_VALUE] < LOAD_COLUMNS;
+}
+
 /* A row has count cells, and only empty ones after the first width. Refuses it if a cell may stand
  * under the wrong name. */
 static bool fits_header(struct load_csv *csv, size_t count, size_t width)
 {
+    bool is_short = count < csv->width;
+    struct load_shape *first = is_short ? &csv->first_short : &csv->first_whole;
+    bool is_doubtful;
+
     if (width > csv->width)
         return load_input_refuse(csv->input,
                                  "the row has too many cells: %zu for %zu columns; " QUOTE_IT,
                                  width, csv->width);
-    if (count < csv->width)
+    if (is_short && !may_be_short(csv, count))
         return load_input_refuse(csv->input,
                                  "the row has too few cells: %zu for %zu columns; give each column "
                                  "a cell, even an empty one, or remove the row",
                                  count, csv->width);
     if (csv->width == LOAD_COLUMNS)
         return true; /* There is no column that could take up half of a value. */
-    if (count > csv->header_cells && csv->has_bare && may_be_shifted(csv))
+    is_doubtful = count > csv->columns[LOAD_KEY] + 1 && count > csv->columns[LOAD_VALUE] + 1 &&
+                  csv->has_bare && may_be_shifted(csv);
+    /* Either the row just ends with a separator, or a cell is split and the last column is empty.
+     */
+    if (count > csv->header_cells && is_doubtful)
         return load_input_refuse(csv->input,
                                  "the row has too many cells: %zu for %zu columns; " QUOTE_IT
                                  ", or end the header with a separator if all rows end with one",
                                  count, csv->width);
-    if (csv->first_row == 0) {
-        csv->first_row = csv->input->number;
-        csv->row_cells = count;
-    }
-    return count == csv->row_cells ||
-           load_input_refuse(csv->input,
-                             "the row has %zu cells, but line %" PRIu64
-                             " has %zu; give all rows the same cells, and " QUOTE_IT,
-                             count, csv->first_row, csv->row_cells);
+    if (is_doubtful && csv->doubtful == 0)
+        csv->doubtful = csv->input->number;
+    if (first->line == 0)
+        *first = (struct load_shape){csv->input->number, count};
+    /* A program that leaves out empty cells does not add one. */
+    if (csv->first_short.line > 0 && csv->first_whole.cells > csv->header_cells)
+        return refuse_unlike(csv, count, is_short ? &csv->first_whole : &csv->first_short);
+    return is_short || count == first->cells || refuse_unlike(csv, count, first);
 }
 
 /* Returns false also for a row that is empty, or repeats the header. */

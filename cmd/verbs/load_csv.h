@@ -7,11 +7,19 @@
 #include "cmd/answers/json.h"
 #include "cmd/verbs/load_input.h"
 
+/* A row that later ones are compared with. */
+struct load_shape {
+    uint64_t line; /* 0: there is none yet. */
+    size_t cells;
+};
+
 /* Set input, and leave the rest zero. */
 struct load_csv {
     struct load_input *input;
-    uint64_t titles;  /* Lines above the header that are not empty. */
-    uint64_t comment; /* The first row that begins with #; or 0. */
+    uint64_t titles;               /* Lines above the header that are not empty. */
+    uint64_t comment;              /* The first row that begins with #; or 0. */
+    uint64_t doubtful;             /* The first row whose key or value looks split; or 0. */
+    struct load_shape first_short; /* It has fewer cells than the header has names. */
 
     /* The rest belongs to load_csv.c. */
     struct text line;
@@ -20,11 +28,10 @@ struct load_csv {
     size_t columns[LOAD_COLUMNS];
     size_t width;        /* Of the header, up to its last name, */
     size_t header_cells; /* and with the empty cells after that. */
-    uint64_t first_row;  /* The line of the first row, or 0, */
-    size_t row_cells;    /* and its cells. */
-    struct text cells;   /* Each ends with a zero byte. */
-    bool has_bare;       /* One of them has text without quotes. */
-    bool has_points;     /* A value had a decimal point, so this file has no decimal commas. */
+    struct load_shape first_whole;
+    struct text cells; /* Each ends with a zero byte. */
+    bool has_bare;     /* One of them has text without quotes. */
+    bool has_points;   /* A value had a decimal point, so this file has no decimal commas. */
 };
 
 /* Reads the next row into an empty one. Returns false at the end, or with a fault. */

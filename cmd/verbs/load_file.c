@@ -72,6 +72,11 @@ void load_file_warn(const struct load_file *file, const char *name)
         complain("load: %s, line %" PRIu64 ": CSV has no comments, so each row that begins with # "
                  "counts; remove it, or put quotes around its first cell",
                  name, file->csv.comment);
+    /* Where rows may be short, the number of cells no longer shows a split one. */
+    if (file->csv.first_short.line > 0 && file->csv.doubtful > 0)
+        complain("load: %s, line %" PRIu64 ": the key or value may be cut at a separator, since "
+                 "rows of this file leave cells out; if so, put quotes around it, and load again",
+                 name, file->csv.doubtful);
     if (file->json.of_consul > 0)
         complain("load: read %s as an export of Consul, with values in base64", name);
     if (doubt)

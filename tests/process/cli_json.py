@@ -38,7 +38,7 @@ RUNNING = [
     ("undo", "n1:3", ["key action now old context", "keys planned written skipped refused"]),
     ("keys", "", ["key count"]),
     ("view", "none/", ["reset", "current"]),
-    ("load", "-", ["keys written skipped"]),
+    ("load", "-", ["keys written skipped rows"]),
     ("resolve", "k --with cat", ["dot unchanged"]),
     ("put", "--received-by 1 k v", ["dot received_by"]),
     ("delete", "k", ["dot"]),

@@ -70,12 +70,43 @@ class LoadTest(CommandFixture):
             self.assertEqual(self.held(), {"a1": [b"2.5"], "b": [b"3"]})
         self.check(self.load(line_of("k", *(b"%d" % i for i in range(65)))), OK)
 
+    def test_short_rows(self):
+        self.begin()
+        for line, text in ((3, b"key,value,note\nlamp,19\nink,10,5,\n"), (3, b"key,value,note\nlamp,19\npen,a,b,\n"),
+                           (3, b"key,value,note\npen,a,b,\nlamp,19\n"), (2, b"key,value,note\nlamp\n"),
+                           (2, b"n,key,value,note\n1,lamp,19\n"), (2, b"key,name,value,note\nlamp,19,new\n"),
+                           (4, b"key,value,note,\nlamp,19\nink,3,\npen,a,b,\n")):
+            self.check(self.load(text), NO, b"", [f"line {line}:", "cells", "nothing was written"])
+        self.assertEqual(self.held(), {})
+        for number, text in enumerate(("key,value,note\na,N.5\nb,3,50\n", "key\tvalue\tx\ty\na\tN.5\t1\nb\t3",
+                                       "value;key;note\r\nN.5;a;new\r\n3;b\r\n", "key,value,note,\na,N.5,x,\nb,3\n")):
+            result = self.load(text.replace("N", str(number)).encode())
+            self.warned(result, out=b"2 keys: 2 written, 0 skipped\n")
+            self.assertNotIn("may be cut", result.err)
+            self.assertEqual(self.held(), {"a": [b"%d.5" % number], "b": [b"3"]})
+        self.warned(self.load(b"key,value,note\na,2,50\nb,3\n"), "line 2: the key or value may be cut")
+
+    def test_headers_and_titles_with_open_quotes(self):
+        self.begin()
+        for text in (b'"a\n""b""\nc";key;"d\ne";value\n1;k;2;v\n', b'"z\n";key;value\n1;k;v\n',
+                     b'"Prices\nof the key shop\nKEY|value\nk|v\n'):
+            self.warned(self.load(text), out=b"1 key: 1 written, 0 skipped\n")
+            self.assertEqual(self.held(), {"k": [b"v"]})
+        self.check(self.load(b'"' + (b"words " * 20000 + b"\n") * 100), NO, b"", "no header")
+
+    def test_rows_are_counted_alike_in_a_file_and_a_pipe(self):
+        self.begin()
+        rows = b"key,value\na,1\nb,2\na,3\n"
+        for options in ["--json"], ["--json", "--check"], ["--json", "--skip-same"]:
+            for result in self.load(rows, *options), gossip("load", "--dir", self.directory, *options, "-", stdin=rows):
+                self.assertEqual(json.loads(result.out)["rows"], 3, result)
+
     def test_doubtful_rows_are_named(self):
         self.begin()
         self.warned(self.load(b"key,value,ttl\na,1,\n#tea,2,1h\na,2,\na,3,\n", "--json"), '"ttl"', "do not expire",
                     "line 2: the key a comes again at line 4", "line 4: the key a comes again at line 5",
                     "line 3: CSV has no comments",
-                    out=b'{"keys":2,"written":2,"skipped":0,"repeated":2,"range":"n1:1..n1:2"}\n')
+                    out=b'{"keys":2,"written":2,"skipped":0,"repeated":2,"range":"n1:1..n1:2","rows":4}\n')
         self.warned(self.load(json.dumps([{"key": "b", "value": i} for i in range(30)]).encode()), "29 rows")
         self.assertEqual(self.held(), {"#tea": [b"2"], "a": [b"3"], "b": [b"29"]})
 
@@ -128,7 +159,7 @@ class LoadTest(CommandFixture):
         piped = gossip("load", "--dir", self.directory, "--check", "--json", "-", stdin=rows)
         for result in self.load(rows, "--check", "--json"), piped:
             self.warned(result, "\\x1b[2J -> 2\n", "\\x07\n", "1 new, 1 changed, 0 deleted, 1 equal",
-                        out=b'{"keys":3,"written":0,"skipped":0,"new":1,"changed":1,"deleted":0,"equal":1}\n')
+                        out=b'{"keys":3,"written":0,"skipped":0,"new":1,"changed":1,"deleted":0,"equal":1,"rows":3}\n')
         self.warned(gossip("delete", "--dir", self.directory, "--prefix", "p/", "--check", "--json"), "\\x1b[2J\n",
                     out=b'{"new":0,"changed":0,"deleted":2,"equal":0}\n')
         self.assertNotEqual(gossip("delete", "--dir", self.directory, "--check", "q").code, OK)
@@ -218,7 +249,7 @@ class LoadTest(CommandFixture):
         self.warned(self.load(view, "--check"), "1104 new", "and 1094 more", out=b"1104 keys: 0 written, 0 skipped\n")
         self.check(self.load(view, "--skip-same"), OK, b"1104 keys: 1104 written, 0 skipped\n")
         self.assertEqual(self.held(), values)
-        self.check(self.load(data, "--skip-same", "--json"), OK, b'{"keys":1104,"written":0,"skipped":1104}\n')
+        self.check(self.load(data, "--skip-same", "--json"), OK, b'{"keys":1104,"written":0,"skipped":1104,"rows":1104}\n')
         self.check(self.load(line_of("empty", b""), "--skip-same"), OK, b"1 key: 1 written, 0 skipped\n")
         self.assertIn("keys may be missing", self.load(b"\n".join(view.split(b"\n")[:3])).err)
         self.assertIn("keys may be missing", self.load(b'{"current":"w1","incomplete":true}').err)
