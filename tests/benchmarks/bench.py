@@ -107,6 +107,25 @@ class Bench(unittest.TestCase):
             self.assertRegex(tables, row + r".*\d of the other build")
         self.assert_nothing_is_left()
 
+    def test_slow_disk(self) -> None:
+        with self.start("slow-disk") as process:
+            tables, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        if reason := re.search(r"- gossip: (.*strace.*)", tables):
+            self.skipTest(reason[1])
+        self.assertRegex(tables, r"a get: p50, ms +\d")
+        self.assert_nothing_is_left()
+
+    def test_shaped_link(self) -> None:
+        done = subprocess.run([sys.executable, "-B", ROOT / "tests/benchmarks/shaped.py", "--seconds", "2",
+                               "--queue", "20", BUILD / "cmd/gossip"], capture_output=True, text=True,
+                              check=False, env={**os.environ, "TMPDIR": str(self.files)})
+        if done.returncode == 77:
+            self.skipTest(done.stderr.strip())
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, r"catch-up \d.*TCP keeps \d+%")
+        self.assert_nothing_is_left()
+
     def test_long_history(self) -> None:
         done = subprocess.run([sys.executable, ROOT / "tests/benchmarks/history.py", BUILD, "1000",
                                "--tries", "1"], capture_output=True, text=True, check=False,

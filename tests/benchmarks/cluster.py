@@ -53,6 +53,7 @@ class Cluster(contextlib.ExitStack):
     protocol = ""
     has_plain_put = True  # One that does not wait for a second node's disk.
     has_copied_put = True
+    wrapper: tuple[str, ...] = ()  # A command that runs each server.
 
     def __init__(self, programs: Path, directory: Path, count: int = 3) -> None:
         super().__init__()
@@ -63,7 +64,8 @@ class Cluster(contextlib.ExitStack):
 
     def spawn(self, *words: object) -> None:
         log = self.directory / f"{len(self.processes)}.log"
-        self.processes.append(self.enter_context(running([str(word) for word in words], log)))
+        command = [*self.wrapper, *map(str, words)]
+        self.processes.append(self.enter_context(running(command, log)))
 
     def start(self) -> None:
         """Returns when the cluster takes writes."""

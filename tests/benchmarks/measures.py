@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -17,6 +18,8 @@ import jetstream
 import links
 import redis_streams
 import serf
+import shaped
+import slow_disk
 from place import CannotRun, Failure, end_with_parent
 
 NODES = 10
@@ -42,11 +45,13 @@ class Sizes:
     shared_keys: int = 100000  # Of a cluster,
     work_ms: int = 1000  # which does each kind of work for so long.
     renewals: int = 300
+    shaped_seconds: int = 8  # What a shaped link needs for the data.
     links: str = "^(?!.* 100000 )"  # The rows of links.py: up to 10 Mbit/s.
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
               crowd=5, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
+              shaped_seconds=2,
               links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
@@ -115,6 +120,11 @@ PARTS = {
         Column("with --keep", "kB"),
         Column("and with small pages", "kB"),
     ]),
+    "slow-disk": Part(f"Syncs of {slow_disk.SYNC_MS} ms, and one writer", [
+        Column("a get: p50", "ms", "etcd"),
+        Column("a get: p99", "ms", "etcd"),
+        Column("a put: p50", "ms", "etcd"),
+    ]),
     "publish": Part("Publishing", [
         Column("one at a time", "events/s"),
         Column(f"{BATCH} in flight", "events/s"),
@@ -149,6 +159,11 @@ PARTS = {
         Column("disk: a value", "bytes"),
         Column("disk: an event", "bytes"),
         Column("memory at most", "MiB"),
+    ]),
+    "shaped": Part("Beside TCP on a shaped link of 10 Mbit/s", [
+        column for queue_ms in shaped.QUEUES_MS for column in (
+            Column(f"queue of {queue_ms} ms: a catch-up", "times TCP's time"),
+            Column(f"queue of {queue_ms} ms: TCP keeps", "% of its rate"))
     ]),
     "links": Part("Slow and long links", [
         Column("catching up: at least", "% of the link"),
@@ -287,6 +302,15 @@ def gossip_wear(context: Context) -> Figures:
         return [*bulk.written_kb(pairs, context.sizes.renewals)]
 
 
+def of_slow_disk(kind: type[cluster.Cluster], **packages: str) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        for program, package in {"strace": "strace", **packages}.items():
+            need(program, package)
+        with kind(context.programs, context.directory) as nodes:
+            return slow_disk.gets_beside_writer(nodes, 5 * context.sizes.work_ms)
+    return measure
+
+
 def gossip_publish(context: Context) -> Figures:
     sizes = context.sizes
     return [context.run("publish", 1, sizes.singly)["events_per_second"],
@@ -394,6 +418,18 @@ def gossip_values(context: Context) -> Figures:
             many["event_bytes"], many["peak_mib"]]
 
 
+def gossip_shaped(context: Context) -> Figures:
+    """In a process of its own, which may have to become root in a user namespace."""
+    done = subprocess.run([sys.executable, "-B", shaped.__file__, "--json", "--seconds",
+                           str(context.sizes.shaped_seconds), context.programs.parent.parent / "cmd/gossip"],
+                          capture_output=True, text=True, check=False, preexec_fn=end_with_parent,
+                          env={**os.environ, "TMPDIR": str(context.directory)})
+    if done.returncode != 0:
+        raise (CannotRun if done.returncode == shaped.SKIPPED else Failure)(done.stderr.strip())
+    return [figure for row in map(json.loads, done.stdout.splitlines())
+            for figure in (row["catch_up_s"] / row["tcp_s"], 100 * row["tcp_keeps"])]
+
+
 def gossip_links(context: Context) -> Figures:
     rows = list(links.rows(context.programs.parent.parent / "cmd/gossip", context.sizes.links))
     late = [row for row in rows if row[0].startswith("catch-up")]
@@ -428,6 +464,9 @@ MEASURES = [
     Measure("bulk", GOSSIP, gossip_bulk, "one order of all writes"),
     Measure("bulk", "etcd", etcd_bulk, "signatures"),
     Measure("wear", GOSSIP, gossip_wear),
+    Measure("slow-disk", GOSSIP, of_slow_disk(cluster.Gossip), "one order of all writes"),
+    Measure("slow-disk", "etcd", of_slow_disk(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
+            "signatures"),
     Measure("publish", GOSSIP, gossip_publish),
     Measure("publish", LIMIT, sqlite_publish, "hashes, signatures"),
     Measure("publish", "Redis Streams, appendfsync always", redis_publish("always"), "signatures"),
@@ -444,5 +483,6 @@ MEASURES = [
     Measure("crowd", GOSSIP, of_crowd(crowd.GossipCrowd, need_own_network)),
     Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), "signatures, storage, causal order"),
     Measure("values", GOSSIP, gossip_values),
+    Measure("shaped", GOSSIP, gossip_shaped),
     Measure("links", GOSSIP, gossip_links),
 ]
