@@ -37,6 +37,22 @@ class VerdictTest(labs.LabTest):
                 with self.subTest(before=before, last=last):
                     self.play(f"nodes 5\n{before}at 10s {last}\n")
 
+    def test_a_failure_names_the_wait_that_may_have_caused_it(self):
+        """Each script passes once it is reworded as the note says."""
+        outage = 'at 5s kill n3 for 20s\nput n1 "k" "v"\nexpect converged within 30s\n'
+        named = "converged", "converged n1 n2"
+        for script, note, change in (
+                (outage + "expect member n3 silent within 15s\n", "line 4 has waited until n3 was back", named),
+                (outage + "backup n3\n", "line 4 has waited until n3 was back", named),
+                ("at 5s partition n3 | *\n" + outage, "it held without n3", named),
+                ('at 5s put n1 "k" "v"\nkill n1\nat 20s expect events n2 0\n',
+                 "line 3 has waited for the writes of n1", ("kill", "at +0s kill"))):
+            with self.subTest(script=script):
+                self.assertIn("note: " + note, self.lab("run", self.write("nodes 3\n" + script), code=NO)[0])
+                self.play("nodes 3\n" + script.replace(*change))
+        for last in "at 1m expect member n3 silent\n", "expect events n1 7\n":
+            self.assertNotIn("has waited", self.lab("run", self.write("nodes 3\n" + outage + last), code=NO)[0])
+
     def test_operations(self):
         self.assert_operations("sim")
 

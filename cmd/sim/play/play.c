@@ -27,6 +27,36 @@ struct check *play_add_check(struct play *play, unsigned line)
     return check;
 }
 
+void play_advise(const struct play *play, struct check *check)
+{
+    const struct statement *statement = script_statement_in(play->script, check->line);
+    struct node_set back = play->for_return.nodes;
+
+    if (!statement)
+        return;
+    if (!statement->is_negated)
+        back = node_set_common(back, statement->is_all
+                                         ? statement->others
+                                         : node_set_union(statement->nodes, statement->others));
+    if (statement->kind == STATEMENT_EXPECT && !node_set_is_empty(play->asked.held_for))
+        snprintf(check->advice, sizeof(check->advice),
+                 "it held without %s, but `within` waits for a node that comes back; to leave "
+                 "that node out, name the others, as in `expect converged n1 n2`",
+                 play->script->nodes[node_set_first(&play->asked.held_for)].name);
+    else if (!node_set_is_empty(back))
+        snprintf(check->advice, sizeof(check->advice),
+                 "line %u has waited until %s was back; to go on while that node is down, name the "
+                 "others there, as in `expect converged n1 n2`",
+                 play->for_return.line, play->script->nodes[node_set_first(&back)].name);
+    else if (play->for_writes.line > 0 && play->written == play->written_then &&
+             statement->kind == STATEMENT_EXPECT && !statement_has(statement, TRAIT_OF_MEMBERS))
+        snprintf(check->advice, sizeof(check->advice),
+                 "line %u has waited for the writes of %s, so they could spread; to end the node "
+                 "at once, begin that line with `at +0s`",
+                 play->for_writes.line,
+                 play->script->nodes[node_set_first(&play->for_writes.nodes)].name);
+}
+
 void play_require(struct play *play, unsigned line, bool is_done)
 {
     struct check *check;
@@ -38,6 +68,7 @@ void play_require(struct play *play, unsigned line, bool is_done)
     if (line == 0)
         snprintf(check->title, sizeof(check->title), "the run can go on");
     text_print(&check->witness, "%s\n", play->stage->explanation);
+    play_advise(play, check);
 }
 
 bool play_runs(const struct play *play, unsigned node)
@@ -223,7 +254,7 @@ static void settle(struct play *play)
 
 /* Waits until the writes that nodes have been asked for so far are on disk. Under a load a node may
  * never be idle, so it is enough that it owes only later writes. */
-static void await_writes(struct play *play, struct node_set nodes)
+static void await_writes(struct play *play, const struct statement *statement)
 {
     struct stage *stage = play->stage;
     uint64_t end_ms = play_now(play) + ANSWER_MS;
@@ -231,13 +262,15 @@ static void await_writes(struct play *play, struct node_set nodes)
 
     memcpy(earlier, play->writes, sizeof(earlier));
     for (unsigned i = 0; i < play->script->node_count; i++) {
-        while (node_set_has(&nodes, i) && !play->failed && play_now(play) < end_ms &&
+        while (node_set_has(&statement->nodes, i) && !play->failed && play_now(play) < end_ms &&
                stage->ops->waiting(stage, node_set_of(i), true) > 0) {
             uint32_t later = play->writes[i] - earlier[i];
 
             if (later > 0 && stage->journal->nodes[i].owed <= later)
                 break;
             pass(play, play_now(play) + LOOK_MS);
+            play->for_writes = (struct delay){statement->line, node_set_of(i)};
+            play->written_then = play->written;
         }
     }
 }
@@ -355,7 +388,7 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
      * statement has a time that nobody has typed. */
     if (statement_has(statement, TRAIT_PATIENT) && statement->every_ms == 0 &&
         (!statement->is_at || play->script->by_hand))
-        await_writes(play, statement->nodes);
+        await_writes(play, statement);
     play->is_refused = false;
     if (play->failed && statement->kind == STATEMENT_EXPECT)
         play_add_check(play, statement->line)->was_not_reached = true;
@@ -446,6 +479,8 @@ static uint64_t wait_for(struct play *play, const struct statement *statement)
 
     if (statement->is_time_drawn)
         at_ms -= splitmix_between(&play->lots[statement->kind], 0, statement->at_ms);
+    if (!statement->is_relative && at_ms >= play_now(play))
+        play->for_return = (struct delay){0}; /* The run is on time again. */
     wait_until(play, at_ms);
     if (!statement->is_relative)
         play_end_faults(play, at_ms);

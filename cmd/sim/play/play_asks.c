@@ -194,6 +194,8 @@ static bool covers_returning(struct play *play, const struct statement *statemen
     }
     asked->awaited = missing;
     missing = node_set_without(node_set_union(missing, asked->returned), asked->covered);
+    if (is_true)
+        asked->held_for = node_set_union(asked->held_for, missing);
     for (unsigned i = 0; i < play->script->node_count && is_true; i++)
         if (node_set_has(&missing, i))
             text_print(witness, "it was not true while %s ran\n", play->script->nodes[i].name);
@@ -244,6 +246,10 @@ static void add_judgement(struct play *play, bool passed, const struct text *wit
     check->passed = passed;
     check->took_ms = play_now(play) - asked->began_ms;
     check->witness = *witness;
+    if (!passed)
+        play_advise(play, check);
+    else if (!node_set_is_empty(asked->held_for))
+        play->for_return = (struct delay){statement->line, asked->held_for};
     if (asked->is_staying && passed)
         check->took_ms = statement->is_within ? asked->true_ms - asked->began_ms : 0;
     else if (asked->is_staying)

@@ -57,6 +57,13 @@ struct asked {
     struct node_set awaited;  /* The script brings these back in time, ... */
     struct node_set returned; /* ... and has brought these back. */
     struct node_set without;  /* These were left out of the judgements that count. */
+    struct node_set held_for; /* It was true, but had to wait for these. */
+};
+
+/* A statement that has let time pass where the script's writer may not expect it. */
+struct delay {
+    unsigned line; /* 0: there is none. */
+    struct node_set nodes;
 };
 
 /* A fault with `for` that has yet to end. */
@@ -76,9 +83,12 @@ struct play {
     struct asked asked;
     const struct reading **reads; /* What each get has shown, by the index of its statement. */
     size_t read_capacity;
-    uint64_t sample_ms;    /* When to read the clocks next. */
-    uint64_t late_ms;      /* How far the run is behind the script's time. */
-    uint64_t recovered_ms; /* RECOVERY_MS after the last restart of a node. */
+    uint64_t sample_ms;      /* When to read the clocks next. */
+    uint64_t late_ms;        /* How far the run is behind the script's time. */
+    uint64_t recovered_ms;   /* RECOVERY_MS after the last restart of a node. */
+    struct delay for_return; /* A `within` has waited until these nodes were back. */
+    struct delay for_writes; /* A fault has waited for the writes of these nodes, ... */
+    uint64_t written_then;   /* ... when so many were asked for. */
     struct wiring *wiring;
     struct splitmix lots[STATEMENTS];  /* By kind, so that shrinking changes few choices. */
     struct splitmix mark_lots;         /* For \{N} in texts. */
@@ -112,6 +122,9 @@ struct check *play_add_check(struct play *play, unsigned line);
 
 /* Ends the run if the stage could not do what it was told. */
 void play_require(struct play *play, unsigned line, bool is_done);
+
+/* Gives a failed check its advice, if a wait may be the cause. */
+void play_advise(const struct play *play, struct check *check);
 
 bool play_runs(const struct play *play, unsigned node);
 

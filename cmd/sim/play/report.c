@@ -146,6 +146,8 @@ void report_print_check(const struct check *check, struct text *ret_text)
     add_witness(&check->witness, "            ", ret_text);
     if (check->without.size > 0)
         text_print(ret_text, "            without %s\n", check->without.data);
+    if (check->advice[0])
+        text_print(ret_text, "            note: %s\n", check->advice);
 }
 
 static void add_checks(const struct report *report, struct text *text)
