@@ -33,11 +33,10 @@ SOURCES = ["*.md", ".clang-*", ".ci/*", ".editorconfig", ".gitignore", "LICENSE"
                                         "tests transport".split())]
 
 METADATA = f"""\
-Metadata-Version: 2.1
+Metadata-Version: 2.4
 Name: gossip-node
 Version: {VERSION}
 Summary: Nodes that tell each other signed events over UDP, with a vector clock on each
-License: Apache-2.0
 Keywords: gossip,vector-clock,replication,feature-flags,peer-to-peer
 Requires-Python: >=3.10
 Description-Content-Type: text/markdown
@@ -45,7 +44,6 @@ Classifier: Development Status :: 4 - Beta
 Classifier: Framework :: AsyncIO
 Classifier: Framework :: Pytest
 Classifier: Intended Audience :: Developers
-Classifier: License :: OSI Approved :: Apache Software License
 Classifier: Operating System :: POSIX :: Linux
 Classifier: Programming Language :: Python :: 3 :: Only
 Classifier: Topic :: System :: Distributed Computing
@@ -64,6 +62,12 @@ MODULES = {"libsodium": "libsodium-dev", "libprotobuf-c": "libprotobuf-c-dev",
 # What every manylinux system has. cmd/server/api/microhttpd.c loads its library by this name.
 OF_SYSTEM = re.compile(r"(libc|libm|libdl|librt|libpthread|libgcc_s|ld-linux[\w-]*|ld64)\.so")
 HTTP, SQLITE = "libmicrohttpd.so.12", "libsqlite3.so.0"
+NO_TLS = "libgossip-no-tls.so"
+
+# Of the libraries that a wheel brings, by SPDX.
+LICENCES = {"libsodium": "ISC", "libprotobuf-c": "BSD-2-Clause", "libsqlite3": "blessing",
+            "libmicrohttpd": "LGPL-2.1-or-later", "libjansson": "MIT"}
+LICENCE_FOLDER = f"{NAME}.dist-info/licenses/"
 
 # A program in bin/ cannot know the way to site-packages, where its libraries are.
 LAUNCHER = b"""#!python
@@ -105,12 +109,33 @@ def output(*words: str | Path) -> str:
     return subprocess.run(words, capture_output=True, text=True, check=False).stdout
 
 
+def replace_tls(http: Path) -> Path | None:
+    """Debian's libmicrohttpd needs GnuTLS, which is larger than all of gossip, though a node serves
+    no TLS. A build without it would need a download. So this links it to a library in which starting
+    and ending GnuTLS do nothing, and any other call aborts. Returns that library."""
+    symbols = re.findall(r" U (gnutls_\w+)@+(\w+)", output("nm", "--dynamic", http))
+    if not symbols:
+        return None
+    library, source, versions = (http.with_name(name) for name in (NO_TLS, "no-tls.c", "no-tls.map"))
+    source.write_text("#include <stdlib.h>\n" + "".join(
+        f"int {name}(void) {{ {'return 0' if name.startswith('gnutls_global_') else 'abort()'}; }}\n"
+        for name, _ in symbols))
+    versions.write_text("".join(
+        f"{version} {{ {' '.join(f'{name};' for name, its in symbols if its == version)} }};\n"
+        for version in sorted({version for _, version in symbols})))
+    run(*(shlex.split(os.environ.get("CC", "")) or ["cc"]), "-shared", "-fPIC", f"-Wl,-soname,{NO_TLS}",
+        f"-Wl,--version-script,{versions}", "-o", library, source)
+    for name in re.findall(r"libgnutls\S+", output("patchelf", "--print-needed", http)):
+        run("patchelf", "--replace-needed", name, NO_TLS, http)
+    return library
+
+
 def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
     """Adds the libraries that files need, under names of their own, so that they take the place of
     no other in the process. Returns their notices, and the platform's tag."""
     folder = Path(output("pkg-config", "--variable=libdir", "libmicrohttpd").strip())
     found = {HTTP: str(folder / HTTP)}
-    for path in [*files.values(), folder / HTTP]:
+    for path in files.values():
         found |= re.findall(r"(\S+) => (/.*) \(", output("ldd", path))
     found = {name: path for name, path in found.items() if not OF_SYSTEM.match(name)}
     own = {name: name.replace(".so", "-gossip.so", 1) for name in found}
@@ -118,11 +143,13 @@ def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
     for name, file in [*(own | {HTTP: HTTP}).items(), (SQLITE, SQLITE)]:
         files[f"gossip_node/{file}"] = Path(shutil.copyfile(found[name], place / file))
         run("patchelf", "--set-soname", own[name], place / file)
+    if no_tls := replace_tls(place / HTTP):
+        files[f"gossip_node/{NO_TLS}"] = no_tls
     for file, path in files.items():
         for name in output("patchelf", "--print-needed", path).split():
             if name in own and (name != SQLITE or "libgossip-sim" not in file):
                 run("patchelf", "--replace-needed", name, own[name], path)
-            elif name not in own and not OF_SYSTEM.match(name):
+            elif name not in (*own, NO_TLS) and not OF_SYSTEM.match(name):
                 sys.exit(f"gossip-node: ldd does not find {name}, which {file} needs")
         run("patchelf", "--set-rpath", "$ORIGIN", path)
     notices = {}
@@ -130,14 +157,14 @@ def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
         package = output("dpkg-query", "--search", f"*/{name}").partition(":")[0]
         source = output("dpkg-query", "--show", "--showformat=${Source} ${Version}", package).strip()
         notice = Path("/usr/share/doc", package, "copyright")
-        notices[f"{NAME}.dist-info/licenses/{package or name}"] = (
+        notices[LICENCE_FOLDER + (package or name)] = (
             f"{name} is from the Debian package {package} {source}.\n\n".encode()
             + (notice.read_bytes() if notice.is_file() else b""))
     # For the LGPL and other common licences, Debian's notices only point to a file of the system.
     for common in re.findall(rb"/usr/share/common-licenses/[\w.-]*\w", b"\n".join(notices.values())):
         text = Path(common.decode())
         if text.is_file():
-            notices[f"{NAME}.dist-info/licenses/common-licenses/{text.name}"] = text.read_bytes()
+            notices[f"{LICENCE_FOLDER}common-licenses/{text.name}"] = text.read_bytes()
     minor = max(map(int, re.findall(r"GLIBC_2\.(\d+)", output("readelf", "-V", *files.values()))))
     return notices, f"manylinux_2_{minor}_{os.uname().machine}"
 
@@ -162,16 +189,28 @@ def compile_c(settings: Settings) -> tuple[dict[str, bytes], str]:
         return {script: LAUNCHER} | more | {name: path.read_bytes() for name, path in files.items()}, tag
 
 
-def metadata() -> dict[str, bytes]:
-    return {f"{NAME}.dist-info/METADATA": METADATA.encode(),
+def with_fields(*fields: str) -> bytes:
+    return METADATA.replace("\n\n", "\n" + "\n".join(fields) + "\n\n", 1).encode()
+
+
+def metadata(files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """For a package with these files. They decide its licences, so pip gets no metadata before the
+    build."""
+    libraries = [match[1] for name in files
+                 if (match := re.match(r"gossip_node/(lib(?!gossip).*?)(-gossip)?\.so", name))]
+    licences = sorted({LICENCES.get(name, f"LicenseRef-{name}") for name in libraries})
+    texts = [name.removeprefix(LICENCE_FOLDER) for name in files if name.startswith(LICENCE_FOLDER)]
+    return {f"{NAME}.dist-info/METADATA": with_fields(
+                "License-Expression: " + " AND ".join(["Apache-2.0", *licences]),
+                *(f"License-File: {name}" for name in texts)),
             f"{NAME}.dist-info/entry_points.txt": ENTRY_POINTS.encode()}
 
 
-def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: Settings = None) -> str:
-    for name, content in metadata().items():
-        Path(metadata_directory, name).parent.mkdir(parents=True, exist_ok=True)
-        Path(metadata_directory, name).write_bytes(content)
-    return f"{NAME}.dist-info"
+def write_metadata(directory: str) -> None:
+    """For the Debian package, which brings no library."""
+    for name, content in metadata({}).items():
+        Path(directory, name).parent.mkdir(parents=True, exist_ok=True)
+        Path(directory, name).write_bytes(content)
 
 
 def build_wheel(wheel_directory: str, config_settings: Settings = None,
@@ -181,8 +220,8 @@ def build_wheel(wheel_directory: str, config_settings: Settings = None,
     files = {f"gossip_node/{path.name}": path.read_bytes()
              for path in sorted((ROOT / "python/gossip_node").iterdir())
              if path.suffix in (".py", ".typed")}
-    files |= compiled | metadata()
-    files[f"{NAME}.dist-info/LICENSE"] = (ROOT / "LICENSE").read_bytes()
+    files |= {LICENCE_FOLDER + "LICENSE": (ROOT / "LICENSE").read_bytes()} | compiled
+    files |= metadata(files)
     files[f"{NAME}.dist-info/WHEEL"] = (
         f"Wheel-Version: 1.0\nGenerator: gossip\nRoot-Is-Purelib: false\nTag: {tag}\n".encode())
     record = [f"{name},sha256={digest(content)},{len(content)}\n" for name, content in files.items()]
@@ -213,7 +252,8 @@ def build_sdist(sdist_directory: str, config_settings: Settings = None) -> str:
     with tarfile.open(Path(sdist_directory, f"{NAME}.tar.gz"), "w:gz") as archive:
         for name in [*sources(), "PKG-INFO"]:
             is_made = name == "PKG-INFO"
-            content = METADATA.encode() if is_made else (ROOT / name).read_bytes()
+            content = (with_fields("Dynamic: License-Expression", "Dynamic: License-File") if is_made
+                       else (ROOT / name).read_bytes())
             status = (ROOT / ("meson.build" if is_made else name)).stat()
             entry = tarfile.TarInfo(f"{NAME}/{name}")
             entry.size, entry.mtime = len(content), int(status.st_mtime)

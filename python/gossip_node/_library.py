@@ -184,7 +184,7 @@ def _load(name: str, functions: Functions) -> SimpleNamespace:
     path = own if os.path.exists(own) else file
     try:
         handles = {SLOW: ctypes.CDLL(path), QUICK: ctypes.PyDLL(path)}
-        library = SimpleNamespace(free=handles[QUICK].free)
+        library = SimpleNamespace(handle=handles[QUICK], free=handles[QUICK].free)
         library.free.restype, library.free.argtypes = None, [c_void_p]
         for function, (speed, result, *arguments) in functions.items():
             call = handles[speed][f"gossip_{function}"]
@@ -207,7 +207,9 @@ def server() -> SimpleNamespace:
 
 @functools.cache
 def sim() -> SimpleNamespace:
-    return _load("sim", CORE | SIM)
+    library = _load("sim", CORE | SIM)
+    library.sqlite_version = library.handle.sqlite3_libversion_number  # Of the one that it is bound to.
+    return library
 
 
 def take_text(library: SimpleNamespace, text: c_void_p) -> str:

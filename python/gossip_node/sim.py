@@ -65,6 +65,10 @@ class Sim:
     def __init__(self, seed: int) -> None:
         if not 0 <= seed < 2**64:
             raise Invalid(f"{seed} is no seed; give a number from 0 below 2**64")
+        if (found := c.sim().sqlite_version()) < 3_040_000:
+            raise Invalid(f"Sim needs SQLite 3.40, and must share it with Python, which has loaded "
+                          f"3.{found // 1000 % 1000}; use a Python with a newer one, or put a newer "
+                          "libsqlite3.so.0 on LD_LIBRARY_PATH")
         self.seed = seed
         self._main: Main = _nothing
         self._processes: dict[int, Process] = {}

@@ -148,9 +148,17 @@ def check_tag(venv, is_bundled):
     if tag:
         assert int(tag[1]) <= 34 or os.confstr("CS_GNU_LIBC_VERSION") != "glibc 2.36"  # That of Debian 12.
         texts = " ".join(word for path in packages.glob("gossip*/licenses/*/*") for word in path.read_text().split())
-        for title in ("GNU LESSER GENERAL PUBLIC LICENSE Version 2.1,", "GNU LESSER GENERAL PUBLIC LICENSE Version 3,",
-                      "GNU GENERAL PUBLIC LICENSE Version 3,"):
-            assert title in texts
+        assert "GNU LESSER GENERAL PUBLIC LICENSE Version 2.1," in texts
+        for path in packages.glob("gossip*/licenses/lib*"):
+            for name in re.findall(r"/usr/share/(common-licenses/[\w.-]*\w)", path.read_text()):
+                assert (path.parent / name).is_file()
+        assert not [*packages.glob("gossip_node/*gnutls*"), *packages.glob("gossip_node/*nettle*")]
+    [folder] = packages.glob("gossip*/licenses")
+    metadata = email.message_from_string((folder.parent / "METADATA").read_text())
+    assert {folder / name for name in metadata.get_all("License-File")} == {
+        path for path in folder.rglob("*") if path.is_file()}
+    assert metadata["License-Expression"] == "Apache-2.0" + bool(tag) * (
+        " AND BSD-2-Clause AND ISC AND LGPL-2.1-or-later AND MIT AND blessing")
 
 
 def check_tools(venv):
