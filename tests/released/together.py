@@ -23,6 +23,7 @@ VERSION = sys.argv.pop(2)
 IS_FIRST = VERSION == "0.1.0"
 IS_BEFORE_THIRD = VERSION in ("0.1.0", "0.2.0")
 IS_BEFORE_FOURTH = IS_BEFORE_THIRD or VERSION == "0.3.0"
+IS_BEFORE_FIFTH = IS_BEFORE_FOURTH or VERSION == "0.4.0"
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
 from fixture import GOSSIP, NO, OK, OWN_ADDRESS, CommandFixture, Connection, gossip, wait_until  # pylint: disable=wrong-import-position
@@ -225,9 +226,11 @@ class LoneNodeTest(TogetherFixture):
             connection = Connection(a.directory)
             self.addCleanup(connection.close)
             connection.request("GET", "/readyz")
-            self.assertEqual(connection.getresponse().status, 200 if IS_BEFORE_FOURTH else 503)
+            # Only 0.4.0 waits for a member without noting that it has founded the cluster.
+            self.assertEqual(connection.getresponse().status, 503 if VERSION == "0.4.0" else 200)
 
 
+@unittest.skipUnless(IS_BEFORE_FIFTH, "the release understands these arguments")
 class ArgumentsTest(TogetherFixture):
     """What a release does not understand must not pass as something else."""
 
