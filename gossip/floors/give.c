@@ -16,6 +16,10 @@
  * events. */
 enum { PAGE_KEYS = 128, PAGE_EXCERPTS = 16, PAGE_PLACES = 1024 };
 
+/* A hash covers the keys of whole pages, each of which begins with the last key of the one before.
+ */
+enum { HASH_KEYS = LIST_HASH_PAGES * (PAGE_KEYS - 1) + 1 };
+
 static void add_next(struct writer *page, enum query_kind kind, const struct place *after)
 {
     size_t start = page_begin(page, PAGE_NEXT);
@@ -205,21 +209,75 @@ static int add_key(struct gossip_node *node, const char *key, struct query *quer
     return result;
 }
 
-static int give_values(struct gossip_node *node, struct query query, struct writer *page)
+/* Adds the values after the query's place, and moves that on. Stops at a full page, after so many
+ * keys, or after last_key if that is not NULL. Returns 1, or 0 if no key is left. */
+static int add_keys(struct gossip_node *node, struct query *query, size_t keys,
+                    const char *last_key, struct writer *page)
 {
     size_t excerpts = 0;
     int result = node->keys == NULL ? GOSSIP_ERR_NOT_FOUND : key_index_prepare(node);
 
-    for (size_t i = 0; i < PAGE_KEYS && result == 0; i++) {
+    for (size_t i = 0; i < keys && result == 0; i++) {
         char key[GOSSIP_VALUE_KEY_MAX + 1];
 
-        result = key_index_next_key(node, place_key(&query.after), i > 0, key);
-        if (result <= 0)
+        result = key_index_next_key(node, place_key(&query->after), i > 0, key);
+        if (result <= 0 || (last_key != NULL && strcmp(key, last_key) > 0))
             return result;
-        result = add_key(node, key, &query, &excerpts, page);
+        result = add_key(node, key, query, &excerpts, page);
     }
-    add_next(page, QUERY_PLACES, &query.after);
+    return result < 0 ? result : 1;
+}
+
+static int give_values(struct gossip_node *node, struct query query, struct writer *page)
+{
+    int result = add_keys(node, &query, PAGE_KEYS, NULL, page);
+
+    if (result > 0)
+        add_next(page, QUERY_PLACES, &query.after);
     return result;
+}
+
+/* As add_keys() for places, but keeps only the hash of their list. */
+static int hash_keys(struct gossip_node *node, struct place *after, size_t keys,
+                     const char *last_key, uint8_t ret_hash[GOSSIP_HASH_SIZE])
+{
+    struct query query = {.kind = QUERY_PLACES, .after = *after};
+    struct writer list = {0};
+    int result;
+
+    writer_reserve(&list, PAGE_ENOUGH);
+    result = add_keys(node, &query, keys, last_key, &list);
+    if (result >= 0 && list.failed)
+        result = GOSSIP_ERR_NOMEM;
+    if (result >= 0)
+        node->crypto->hash(ret_hash, &(struct gossip_piece){list.data, list.size}, 1);
+    free(list.data);
+    *after = query.after;
+    return result;
+}
+
+static int give_list_hash(struct gossip_node *node, struct place after, struct writer *page)
+{
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    int result = hash_keys(node, &after, HASH_KEYS, NULL, hash);
+
+    if (result >= 0)
+        page_add(page, PAGE_LIST_HASH, hash, sizeof(hash));
+    if (result > 0)
+        add_next(page, QUERY_LIST_HASH, &after);
+    return result;
+}
+
+/* We may know deleted keys that the peer has pruned, so we look at more keys than it has. */
+int give_has_list(struct gossip_node *node, struct place after, const char *last_key,
+                  const uint8_t hash[GOSSIP_HASH_SIZE])
+{
+    uint8_t own[GOSSIP_HASH_SIZE];
+    int result = hash_keys(node, &after, 2 * HASH_KEYS, last_key, own);
+
+    if (result == GOSSIP_ERR_NOT_FOUND || result == GOSSIP_ERR_INDEXING)
+        return 0;
+    return result < 0 ? result : memcmp(own, hash, sizeof(own)) == 0;
 }
 
 /* Reads one place, and moves *after towards the next kept value of author. Returns 1, or 0 at the
@@ -352,6 +410,8 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
     add_version(node, query, page);
     if (query->kind == QUERY_BRANCH)
         error = give_branch(node, query->after, page);
+    else if (query->kind == QUERY_LIST_HASH)
+        error = give_list_hash(node, query->after, page);
     else if (!query_is_of_floor(query))
         error = give_values(node, *query, page);
     else if (!node->floor.exists || (query->kind == QUERY_LINKS && floor_is_patched(&node->floor)))

@@ -13,6 +13,12 @@
  * DAMAGED, IO, NOMEM. */
 int give_page(struct gossip_node *node, const struct query *query, struct writer *page);
 
+/* Returns 1 if our values after a place, up to last_key, have the hash of a peer's PAGE_LIST_HASH.
+ * Returns 0 if they differ, or if we cannot list them now. Without last_key, the list goes to the
+ * end. DAMAGED, IO, NOMEM. */
+int give_has_list(struct gossip_node *node, struct place after, const char *last_key,
+                  const uint8_t hash[GOSSIP_HASH_SIZE]);
+
 /* The only page for a member that has left: the last event of this author, which says so. Errors as
  * of give_page(). */
 int give_departure(struct gossip_node *node, uint32_t author, struct writer *page);

@@ -54,7 +54,7 @@ void query_write(const struct query *query, struct writer *writer)
 
 bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query)
 {
-    if (size == 0 || bytes[0] % PACKED < QUERY_AUTHORS || bytes[0] % PACKED > QUERY_BRANCH)
+    if (size == 0 || bytes[0] % PACKED < QUERY_AUTHORS || bytes[0] % PACKED > QUERY_LIST_HASH)
         return false;
     *ret_query = (struct query){.kind = bytes[0] % PACKED, .is_packed = bytes[0] >= PACKED};
     return size == 1 || place_read(bytes + 1, size - 1, &ret_query->after);

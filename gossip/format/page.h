@@ -14,6 +14,9 @@ enum {
     PAGE_MAX = 4 << 20, /* Room for the largest event together with a context of 100,000 authors. */
 };
 
+/* The answer to QUERY_LIST_HASH is as much work as so many pages of QUERY_PLACES. */
+enum { LIST_HASH_PAGES = 4 };
+
 /* Where a value stands among all values: its key, a zero byte, its author's id and its seq. Copies
  * after forks have the empty key. All zero: before the first. */
 struct place {
@@ -42,6 +45,8 @@ enum query_kind {
      * the place, then a PAGE_AUTHOR, then its stored events. To continue within those events, give
      * the empty key and a seq. */
     QUERY_BRANCH = 7,
+    /* The hash of several pages of QUERY_PLACES, for peers that have RECEIPT_HASHES_LISTS. */
+    QUERY_LIST_HASH = 8,
 };
 
 struct query {
@@ -53,7 +58,7 @@ struct query {
 static inline bool query_is_of_floor(const struct query *query)
 {
     return query->kind != QUERY_PLACES && query->kind != QUERY_VALUES &&
-           query->kind != QUERY_BRANCH;
+           query->kind != QUERY_BRANCH && query->kind != QUERY_LIST_HASH;
 }
 
 void query_write(const struct query *query, struct writer *writer);
@@ -72,7 +77,8 @@ enum page_item_kind {
     PAGE_LINKS = 8,  /* An author's id, a seal, and the links up to it. */
     PAGE_ROSTER = 9, /* This and the next: roster.h. */
     PAGE_PACKED = 10,
-    PAGE_EVENT = 11, /* The excerpt of any event. */
+    PAGE_EVENT = 11,     /* The excerpt of any event. */
+    PAGE_LIST_HASH = 12, /* The hash of the PAGE_PLACE items up to the next query's place. */
 };
 
 enum { PAGE_VERSION_SIZE = 16 };

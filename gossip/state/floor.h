@@ -114,9 +114,10 @@ enum receipt_flag {
     RECEIPT_HAS_FLOOR = 8,
     /* It may lack values below its floor, and accepts them from peers: sync/audit.h. */
     RECEIPT_TAKES_VALUES = 16,
-    RECEIPT_SHARES_LINKS = 32, /* It answers QUERY_LINKS and QUERY_BARE. */
-    RECEIPT_IS_FORCED = 64,    /* As in struct floor_marks. */
-    RECEIPT_IS_JAMMED = 128,   /* As in struct space. */
+    RECEIPT_SHARES_LINKS = 32,  /* It answers QUERY_LINKS and QUERY_BARE. */
+    RECEIPT_IS_FORCED = 64,     /* As in struct floor_marks. */
+    RECEIPT_IS_JAMMED = 128,    /* As in struct space. */
+    RECEIPT_HASHES_LISTS = 256, /* It answers QUERY_LIST_HASH. */
 };
 
 /* The sender's version stands above the flags. 0.2.0 leaves these bits zero. */

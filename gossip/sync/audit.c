@@ -6,6 +6,7 @@
 
 #include "gossip/clocks/uncovered.h"
 #include "gossip/floors/floor_store.h"
+#include "gossip/floors/give.h"
 #include "gossip/floors/proving.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/revived.h"
@@ -44,6 +45,9 @@ struct audit {
     uint64_t cuts;              /* cuts_sum() at that time. */
     uint64_t passed;            /* Our floor when we asked for the page. */
     struct gossip_vclock clock; /* What the peer had confirmed by then. */
+    /* The end of the range whose list we read; after it, we ask for hashes again. Size 0: we read
+     * the list to its end. */
+    struct place range_end;
     /* True: we look for values that the peer shows although they were replaced. False: we look for
      * values that we lack. */
     bool corrects;
@@ -194,6 +198,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
     struct peer *peer = node->peers.items[number];
     const struct rate rate = {1, absence_hour_ms(node), AUDITS_MAX};
     uint8_t stamp[AUDIT_STAMP_SIZE];
+    bool has_hashes = (peer->holdings.flags & RECEIPT_HASHES_LISTS) != 0;
     bool reads_branches;
     int result;
 
@@ -223,7 +228,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
     node->audits.present->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
     floor_commit_begin(node, kept_of(node), &node->audits.present->commit);
     fetch_start(node, number, &node->audits.present->fetch);
-    return ask(node, &(struct query){.kind = QUERY_PLACES}, 0);
+    return ask(node, &(struct query){.kind = has_hashes ? QUERY_LIST_HASH : QUERY_PLACES}, 0);
 }
 
 /* Whether this value lies below our floor and we lack it: 1 or 0. */
@@ -404,6 +409,34 @@ static int read_branch(struct gossip_node *node, struct audit *audit)
     return result > 0 ? ask(node, &query, PAUSE_MS) : end_part(node, audit);
 }
 
+/* Skips a range in which we have the same values as the peer: none of these is missing here, and
+ * none is replaced. Otherwise asks for the list of that range. */
+static int read_list_hash(struct gossip_node *node, struct audit *audit, struct reader page)
+{
+    struct query list = {.kind = QUERY_PLACES, .after = audit->fetch.query.after};
+    struct query next = {0};
+    struct page_item hash;
+    struct page_item item;
+    bool has_next;
+    int is_same;
+
+    if (!page_next(&page, &hash) || hash.kind != PAGE_LIST_HASH || hash.size != GOSSIP_HASH_SIZE)
+        return GOSSIP_ERR_FORGED;
+    has_next = page_next(&page, &item);
+    if (page.failed ||
+        (has_next &&
+         (item.kind != PAGE_NEXT || !query_read(item.bytes, item.size, &next) ||
+          next.kind != QUERY_LIST_HASH || place_compare(&next.after, &list.after) <= 0)))
+        return GOSSIP_ERR_FORGED;
+    is_same = give_has_list(node, list.after, has_next ? place_key(&next.after) : NULL, hash.bytes);
+    if (is_same < 0)
+        return is_same;
+    audit->range_end = next.after;
+    if (!is_same)
+        return ask(node, &list, PAUSE_MS);
+    return has_next ? ask(node, &next, LIST_HASH_PAGES * PAUSE_MS) : end_part(node, audit);
+}
+
 static int read_page(struct gossip_node *node, struct audit *audit)
 {
     const struct peer *peer = node->peers.items[audit->fetch.peer];
@@ -418,6 +451,8 @@ static int read_page(struct gossip_node *node, struct audit *audit)
     audit->commit.changes.kept = kept_of(node); /* A compaction may have switched sides. */
     if (!has_same_cuts(node, &page) || !has_our_floor(node, peer))
         return GOSSIP_ERR_FORGED;
+    if (audit->fetch.query.kind == QUERY_LIST_HASH)
+        return read_list_hash(node, audit, page);
     /* We have pruned since we asked for this page, perhaps an event that replaces one of its
      * values. So we ask for the page again. */
     if (audit->fetch.query.kind == QUERY_VALUES &&
@@ -434,6 +469,9 @@ static int read_page(struct gossip_node *node, struct audit *audit)
         (!query_read(item.bytes, item.size, &next) || next.kind != QUERY_PLACES ||
          place_compare(&next.after, &audit->fetch.query.after) <= 0))
         return GOSSIP_ERR_FORGED;
+    if (next.kind == QUERY_PLACES && audit->range_end.size > 0 &&
+        place_compare(&next.after, &audit->range_end) >= 0)
+        next.kind = QUERY_LIST_HASH;
     return item.kind == PAGE_NEXT || next.kind == QUERY_VALUES ? ask(node, &next, pause_ms)
                                                                : end_part(node, audit);
 }

@@ -268,7 +268,7 @@ static int write_page(struct gossip_node *node, const struct query *query,
 {
     bool is_of_floor = query_is_of_floor(query);
     struct writer *page = &offered->page;
-    size_t read = 0;
+    size_t read = query->kind == QUERY_LIST_HASH ? (LIST_HASH_PAGES - 1) * VALUES_PAGE_COST : 0;
     const struct peer *peer = node->peers.items[offered->peer];
     int error;
 

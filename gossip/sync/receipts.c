@@ -189,7 +189,7 @@ static unsigned own_flags(const struct gossip_node *node)
     if (!node_keeps_events(node))
         return RECEIPT_TAKES_FLOORS;
     return RECEIPT_KEEPS_EVENTS | (node->floor.table == NULL ? 0 : RECEIPT_TAKES_FLOORS) |
-           (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES) |
+           (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES | RECEIPT_HASHES_LISTS) |
            (node->floor.exists ? RECEIPT_HAS_FLOOR : 0) | RECEIPT_SHARES_LINKS |
            (node->floor.marks.is_forced ? RECEIPT_IS_FORCED : 0) |
            (node->space.is_jammed ? RECEIPT_IS_JAMMED : 0) |

@@ -113,7 +113,7 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
         borrow_page(rogue->world, node, &query, &whole))
         spoil(rogue, &whole, &page);
     if (rogue->identity->certificate.limit.is_set && query.kind >= QUERY_AUTHORS &&
-        query.kind <= QUERY_BRANCH)
+        query.kind <= QUERY_LIST_HASH)
         checker_report(rogue->world->checker, INVARIANT_LIMITS,
                        "n%u asks a limited member for its floor or its values", node + 1);
     rogue_fill(rogue, hash, sizeof(hash));

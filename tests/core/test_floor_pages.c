@@ -429,7 +429,7 @@ GUARD(pages_go_only_to_members_that_ask_well)
     assert_true(peer_of(n1, n2)->read_bytes > 65536);
     for (unsigned kind = 0; kind < 256; kind++)
         assert_int_equal(query_read((uint8_t[]){(uint8_t)kind}, 1, &query),
-                         kind % 128 >= 1 && kind % 128 <= 7);
+                         kind % 128 >= 1 && kind % 128 <= 8);
     assert_false(query_read(ask + 18, 0, &query));
 
     for (size_t i = 0; i < 2; i++) {
@@ -479,13 +479,13 @@ GUARD(value_of_a_peer_is_not_taken_after_the_floor_has_moved)
 
         OK(audit_review(n1, 0));
         OK(audit_time(n1));
-        for (size_t i = 0; i < 2; i++) {
+        for (size_t i = 0; i < 3; i++) { /* The hash, the list, and the value. */
             struct query query = asked_query();
             struct writer page = open_page(&query);
 
-            n1->floor.marks.skips += has_moved && i == 1;
+            n1->floor.marks.skips += has_moved && i == 2;
             give(&page);
-            assert_int_equal(audit_has_work(n1), !has_moved && i == 1);
+            assert_int_equal(audit_has_work(n1), !has_moved && i == 2);
             pass(n1, STORY_SECOND_MS);
             OK(audit_time(n1));
         }
@@ -638,6 +638,71 @@ GUARD(values_are_compared_again_after_an_eviction_but_not_after_a_removal)
     }
 }
 
+/* n1 begins to compare with n2. Both have one value, unless n1 lacks it. */
+static struct query begin_comparison(bool lacks, unsigned flags_unset)
+{
+    halt(2);
+    put(n2, "a");
+    if (!lacks)
+        carry(n2, n1, MESSAGE_PART);
+    prune_all_but(n1, 0);
+    n1->floor.marks.is_thinned = 1;
+    peer_of(n1, n2)->holdings.flags |= RECEIPT_HASHES_LISTS;
+    peer_of(n1, n2)->holdings.flags &= ~flags_unset;
+    OK(audit_review(n1, peer_of(n1, n2)->number));
+    OK(audit_time(n1));
+    return asked_query();
+}
+
+GUARD(peer_of_an_older_version_is_asked_for_its_whole_list)
+{
+    assert_int_equal(begin_comparison(false, RECEIPT_HASHES_LISTS).kind, QUERY_PLACES);
+}
+
+GUARD(list_is_read_only_if_its_hash_differs)
+{
+    for (int lacks = 0; is_case(lacks, 2); lacks++) {
+        struct query query = begin_comparison(lacks, 0);
+        struct writer page = open_page(&query);
+
+        assert_int_equal(query.kind, QUERY_LIST_HASH);
+        give(&page);
+        assert_int_equal(audit_has_work(n1), !lacks); /* To save the comparison as done. */
+        if (lacks) {
+            pass(n1, STORY_SECOND_MS);
+            OK(audit_time(n1));
+            assert_int_equal(asked_query().kind, QUERY_PLACES);
+        }
+    }
+}
+
+GUARD(malformed_hash_of_a_list_ends_the_comparison)
+{
+    enum { SOUND, NO_HASH, SHORT_HASH, OTHER_ITEM, OTHER_QUERY, NO_PROGRESS, CUT_OFF, CASES };
+    static const uint8_t zeros[GOSSIP_HASH_SIZE];
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct query next = begin_comparison(false, 0);
+        struct writer page = open_page(&next);
+        size_t start;
+
+        page.size = (size_t)(item_of(&page, 0).bytes - page.data) + PAGE_VERSION_SIZE;
+        page_add(&page, why == NO_HASH ? PAGE_PLACE : PAGE_LIST_HASH, zeros,
+                 sizeof(zeros) - (why == SHORT_HASH));
+        next.kind = why == OTHER_QUERY ? QUERY_KEPT : QUERY_LIST_HASH;
+        if (why != NO_PROGRESS)
+            place_make("a", zeros, 1, &next.after);
+        start = page_begin(&page, why == OTHER_ITEM ? PAGE_PLACE : PAGE_NEXT);
+        writer_reserve(&page, 1 + next.after.size);
+        query_write(&next, &page);
+        page_end(&page, start);
+        page.size -= why == CUT_OFF;
+        give(&page);
+        assert_int_equal(n1->audits.present != NULL, why == SOUND);
+        assert_false(audit_has_work(n1));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -658,6 +723,9 @@ int main(void)
         GUARD_TEST(end_of_an_archive_must_be_what_its_exporter_signed),
         GUARD_TEST(shared_seal_is_verified_once),
         GUARD_TEST(values_are_compared_again_after_an_eviction_but_not_after_a_removal),
+        GUARD_TEST(peer_of_an_older_version_is_asked_for_its_whole_list),
+        GUARD_TEST(list_is_read_only_if_its_hash_differs),
+        GUARD_TEST(malformed_hash_of_a_list_ends_the_comparison),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

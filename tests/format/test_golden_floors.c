@@ -18,9 +18,9 @@
 #include "gossip/sync/receipts.h"
 #include "tests/format/golden.h"
 
-enum { ALICE = 0, PAGES = 4 };
+enum { ALICE = 0, PAGES = 5 };
 
-static const char *const pages[PAGES] = {"authors", "kept", "places", "values"};
+static const char *const pages[PAGES] = {"authors", "kept", "places", "values", "list_hash"};
 static struct vectors *vectors;
 static struct meeting meeting;
 
@@ -171,7 +171,7 @@ static void test_node_gives_a_receipt(void **state)
     make_floor();
     meeting.node->receipts.version = GOSSIP_VERSION_NUMBER(1, 2, 3);
     tell(12, "receipt_ask");
-    check_sent(13, "receipt_sharing");
+    check_sent(13, "receipt_hashing");
 }
 
 static void test_node_says_pruned(void **state)

@@ -35,7 +35,7 @@ enum { RECORD_TYPES = GOSSIP_SIGNED_RENEWAL + 1 };
 struct reached {
     bool messages[MESSAGE_KINDS];
     bool records[RECORD_TYPES];
-    bool pages[QUERY_BRANCH + 1]; /* Answers, by their query. */
+    bool pages[QUERY_LIST_HASH + 1]; /* Answers, by their query. */
     bool has_taken_floor;
 };
 extern struct reached fuzz_datagram_reached;

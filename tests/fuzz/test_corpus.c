@@ -54,6 +54,7 @@ static void test_every_kind_has_a_seed(void **state)
                          count_missing("record", reached->records, RECORD_TYPES) +
                          count_missing("page", reached->pages, QUERY_BARE + 1),
                      0);
+    assert_true(reached->pages[QUERY_LIST_HASH]);
     assert_true(reached->has_taken_floor);
 }
 

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "gossip/library/disk/rebuild.h"
@@ -249,6 +250,99 @@ static void value_arrives_after_its_delete(struct story *story)
     world_set_tap(world, NULL, NULL);
     settle(world);
     end_with(story, "");
+}
+
+static void write_key(struct world *world, unsigned node, unsigned number, const char *text)
+{
+    struct gossip_publication put = story_put_of(text, NULL);
+    char key[32];
+
+    snprintf(key, sizeof(key), "shelf/%010u", number);
+    put.key = key;
+    assert_true(world_publish_with(world, node, &put));
+}
+
+static void fill_keys(struct world *world, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        write_key(world, 0, i, "V");
+        if (i % 100 == 99)
+            world_run(world, STORY_SECOND_MS);
+    }
+    story_settle(world);
+}
+
+static bool count_bytes(void *context, unsigned from, unsigned to,
+                        const struct gossip_datagram *datagram)
+{
+    (void)from, (void)to;
+    *(uint64_t *)context += datagram->size;
+    return false;
+}
+
+/* n3 has joined from a floor, so it and n1 compare their values again when n2 is evicted. The two
+ * lists would take over 500 kB. */
+static void eviction_that_cuts_nothing_costs_little(struct story *story)
+{
+    struct world *world = begin(story, 2, 0);
+    uint64_t bytes = 0;
+
+    fill_keys(world, 5000);
+    prunes_all(world, 0);
+    prunes_all(world, 1);
+    world_add(world);
+    settle(world);
+    assert_int_equal(stats_of(world).floors_taken, 1);
+    world_retire(world, 1);
+    settle(world);
+    world_set_tap(world, count_bytes, &bytes);
+    assert_true(world_evict_by(world, 1, 0));
+    settle(world);
+    world_set_tap(world, NULL, NULL);
+    print_message("two minutes with an eviction: %u bytes\n", (unsigned)bytes);
+    assert_in_range(bytes, 1, 30000);
+    end_with(story, "");
+}
+
+static void test_eviction_that_cuts_nothing_costs_little(void **state)
+{
+    (void)state;
+    story_tell_over(eviction_that_cuts_nothing_costs_little, WORLD_MEMORY, 1);
+}
+
+/* n2 replaces or deletes some of many values, and n1 prunes these. n3 never sees that, so its
+ * eviction of n2 cuts nothing that it knows. n1 gets each value back, wherever it is in the list,
+ * and reads little else. */
+static void values_come_back_from_a_long_list(struct story *story)
+{
+    enum { KEYS = 2100 };
+    static const unsigned lost[][3] = {
+        {0, 127, 508}, {509, 1016, KEYS - 1}, {1017, 1524, 1300}, {2032, 2033, 1525}};
+    struct world *world = begin(story, 3, 0);
+    uint64_t bytes = 0;
+
+    fill_keys(world, KEYS);
+    world_isolate(world, 2);
+    for (unsigned i = 0; i < 3; i++)
+        write_key(world, 1, lost[story->seed % 4][i], i == 1 ? NULL : "R");
+    world_run(world, ABSENT);
+    prunes_all(world, 0);
+    world_retire(world, 1);
+    assert_true(world_evict_by(world, 1, 2));
+    world_set_tap(world, count_bytes, &bytes);
+    world_rejoin(world, 2);
+    settle(world);
+    world_set_tap(world, NULL, NULL);
+    assert_int_equal(stats_of(world).values_found, 3);
+    assert_in_range(bytes, 1, 250000); /* Whole lists take 400 kB or more. */
+    end_with(story, "");
+}
+
+static void test_values_come_back_from_a_long_list(void **state)
+{
+    (void)state;
+    story_tell_over(values_come_back_from_a_long_list, WORLD_MEMORY, 4);
+    story_tell_over(values_come_back_from_a_long_list, WORLD_SQLITE, 1);
 }
 
 /* Only n2 gets "first". n3 is set back, writes "second" with the same dot, and prunes it. n1 does
@@ -848,6 +942,8 @@ int main(void)
         STORY_TEST(evicted_below_floors),
         STORY_TEST(cut_above_floor),
         STORY_TEST(value_arrives_after_its_delete),
+        STORY_TEST(eviction_that_cuts_nothing_costs_little),
+        STORY_TEST(values_come_back_from_a_long_list),
         STORY_TEST(once_request_holds_pruning),
         STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),

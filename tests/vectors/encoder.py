@@ -1469,8 +1469,10 @@ def put_pages(file, writer):
     by_id = b"".join(item for _, item in sorted(authors.items()))
     put_page(file, "authors", b"\1", of_floor + by_id + page_item(7, b"\2"))
     put_page(file, "kept", b"\2", of_floor + page_item(5, excerpt(writer, 4)) + a + b)
-    put_page(file, "places", b"\3", of_values + b"".join(page_item(6, place) for place in places))
+    listed = b"".join(page_item(6, place) for place in places)
+    put_page(file, "places", b"\3", of_values + listed)
     put_page(file, "values", b"\4" + places[0], of_values + b + c)
+    put_page(file, "list_hash", b"\x08", of_values + page_item(12, h256(listed)))
 
 
 def floor_file():
@@ -1506,6 +1508,7 @@ version of its floor: here it is the number of pruned events, and 0.
     file.put("receipt_ask", b"".join(a + u64(seq) for a, seq, _ in heads))
     file.put("receipt", EXCHANGE + varint(15 | 0x010203 << 16) + varint(0) + u64(0) + entries)
     file.put("receipt_sharing", EXCHANGE + varint(47 | 0x010203 << 16) + varint(0) + u64(0) + entries)
+    file.put("receipt_hashing", EXCHANGE + varint(303 | 0x010203 << 16) + varint(0) + u64(0) + entries)
     file.put("cuts", REQUEST)
     file.put("receipt_other", EXCHANGE + varint(3) + varint(300) + u64(REQUEST) + entries)
     file.put("pruned", writer.id + u64(5))
