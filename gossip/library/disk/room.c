@@ -164,7 +164,7 @@ void room_note_full(struct gossip *gossip, bool is_floor)
     struct room *room = &gossip->room;
     struct quota *quota = &gossip->room.quota;
     uint64_t now_ms = gossip->node->now_ms;
-    struct gossip_usage usage;
+    struct gossip_usage usage = {0};
 
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
