@@ -22,15 +22,4 @@ if not is_sanitized
   scripts += {'python_install': {'file': 'run.py', 'args': [gossip_command, 'test_install.py'],
     'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10,
     'less': {'PYTEST_ADDOPTS': '-k "not (installed and (git or wheel)) and not minimal"'}}}
-
-  foreach program : benchmarks
-    if program.name() == 'benchmark_load'
-      load = program
-    endif
-  endforeach
-  # meson test --benchmark python -v
-  benchmark('python', python, args: [files('benchmark.py'), gossip_command, load],
-    depends: libgossip_server, timeout: 600,
-    env: {'PYTHONPATH': tree / 'python', 'PYTHONDONTWRITEBYTECODE': '1',
-          'LD_LIBRARY_PATH': meson.project_build_root() / 'cmd'})
 endif
