@@ -158,5 +158,6 @@ enum { GOSSIP_ONCE_HASH_SIZE = 16 };
 #define GOSSIP_DOMAIN_INVITATION  "gossip/invitation/1"
 #define GOSSIP_DOMAIN_INVITED     "gossip/invited/1"
 #define GOSSIP_DOMAIN_SUCCESSOR   "gossip/successor/1"
+#define GOSSIP_DOMAIN_BEACON      "gossip/beacon/1"
 
 #endif

@@ -13,10 +13,11 @@
 #include <unistd.h>
 
 #include "gossip/base/options.h"
-#include "gossip/base/typed.h"
 #include "gossip/directory.h"
 #include "gossip/format/identity.h"
+#include "gossip/library/host.h"
 #include "store/base/lock.h"
+#include "store/inviter_file.h"
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
 
@@ -28,7 +29,6 @@
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,
-    INVITER_SIZE = 1024,
     /* The structs ended here when this call was new. */
     OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
     NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
@@ -50,6 +50,9 @@ struct opening {
     struct gossip_directory_options options;
     struct gossip_options node;
     struct gossip_address *joins;
+    struct inviter_file inviter;
+    struct gossip_address *ways;
+    size_t way_count;
     struct complaint complaint;
 };
 
@@ -193,12 +196,15 @@ bool directory_has_met(struct gossip_store *store)
     return store->ops->load(store, find_peer, NULL) != 0;
 }
 
+static bool is_name(const char *text)
+{
+    return text[0] != '[' && text[strspn(text, "0123456789.")] != ':' && strchr(text, ':') != NULL;
+}
+
 bool directory_needs_inviter(const char *text, struct gossip_store *store)
 {
-    bool is_name =
-        text[0] != '[' && text[strspn(text, "0123456789.")] != ':' && strchr(text, ':') != NULL;
-
-    return is_name || store->ops->load(store, find_peer, &text) > 0 || !directory_has_met(store);
+    return is_name(text) || store->ops->load(store, find_peer, &text) > 0 ||
+           !directory_has_met(store);
 }
 
 int directory_start(const char *path, struct gossip_options options, struct complaint *complaint,
@@ -312,36 +318,43 @@ static int open_store(struct opening *opening, struct gossip_directory *director
     return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
 }
 
-/* The name is looked up only once. A node that has met others starts even if that fails. */
+/* A name is looked up only once. A node that has met others starts even if that fails. */
 static int join_inviter(struct opening *opening, struct gossip_store *store)
 {
     struct complaint *complaint = &opening->complaint;
-    char path[PATH_MAX + 1 + NAME_MAX];
-    char text[INVITER_SIZE + 1] = "";
-    struct typed typed;
-    const char *line;
-    ssize_t length;
-    size_t size;
-    int count = 0;
-    int file;
+    const struct inviter_file *file = &opening->inviter;
+    int count = inviter_file_read(opening->path, "remove it, and set options.joins", complaint,
+                                  &opening->inviter);
 
-    snprintf(path, sizeof(path), "%s/" DIRECTORY_INVITER, opening->path);
-    file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    length = file < 0 ? -1 : read(file, text, INVITER_SIZE);
-    if (length < 0 && errno != ENOENT)
-        count =
-            complaint_of_errno(complaint, "cannot read", path, "remove it, and set options.joins");
-    if (file >= 0)
-        close(file);
-    typed_begin(&typed, text, length < 0 ? 0 : (size_t)length);
-    if (typed_next(&typed, &line, &size)) {
-        text[(size_t)(line - text) + size] = '\0';
-        if (directory_needs_inviter(line, store))
-            count = gossip_udp_resolve(line, opening->joins, ADDRESSES_OF_NAME_MAX, complaint->text,
-                                       sizeof(complaint->text));
-    }
+    if (opening->options.join_count > 0)
+        return GOSSIP_OK;
+    if (file->count > 0 && directory_needs_inviter(file->ways[0], store))
+        count = gossip_udp_resolve(file->ways[0], opening->joins, ADDRESSES_OF_NAME_MAX,
+                                   complaint->text, sizeof(complaint->text));
     opening->node.join_count = count < 0 ? 0 : (size_t)count;
     return count < 0 && !directory_has_met(store) ? count : GOSSIP_OK;
+}
+
+/* Finds the addresses of all ways to the inviter. One that has none today is no error. */
+static int find_ways(struct opening *opening)
+{
+    const struct inviter_file *file = &opening->inviter;
+
+    opening->ways = calloc(file->count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->ways));
+    if (opening->ways == NULL)
+        return no_memory(opening->path, &opening->complaint);
+    for (size_t i = 0; i < file->count; i++) {
+        struct gossip_address *found = opening->ways + opening->way_count;
+        int count = 0;
+
+        /* A name on top is a join, and has been looked up as that. */
+        if (i > 0 || !is_name(file->ways[i]) || opening->options.join_count > 0)
+            count = gossip_udp_resolve(file->ways[i], found, ADDRESSES_OF_NAME_MAX, NULL, 0);
+        if (count > 0)
+            opening->way_count +=
+                is_name(file->ways[i]) ? ways_drop_loopback(found, (size_t)count) : (size_t)count;
+    }
+    return GOSSIP_OK;
 }
 
 static int open_network(struct opening *opening, struct gossip_directory *directory)
@@ -363,7 +376,9 @@ static int open_network(struct opening *opening, struct gossip_directory *direct
             return count;
         opening->node.join_count += (size_t)count;
     }
-    error = options->join_count == 0 ? join_inviter(opening, directory->store) : GOSSIP_OK;
+    error = join_inviter(opening, directory->store);
+    if (error == GOSSIP_OK)
+        error = find_ways(opening);
     return error < 0 ? error : gossip_udp_open(options->listen, text, size, &directory->transport);
 }
 
@@ -395,7 +410,12 @@ static int open_all(struct opening *opening, struct gossip_directory **ret_direc
         error = open_network(opening, directory);
     if (error == GOSSIP_OK)
         error = create_node(opening, directory);
+    if (error == GOSSIP_OK && opening->way_count > 0 &&
+        ways_set(directory->gossip, opening->inviter.has_key ? opening->inviter.key : NULL,
+                 opening->ways, opening->way_count) < 0)
+        error = no_memory(opening->path, &opening->complaint);
     free(opening->joins);
+    free(opening->ways);
     if (error < 0) {
         gossip_directory_close(directory);
         return error;

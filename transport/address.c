@@ -201,6 +201,22 @@ int address_parse(const char *text, struct address_parts *ret_parts, const char 
     return GOSSIP_OK;
 }
 
+const char *address_missing_port(const char *text, size_t size)
+{
+    bool lacks = size > 0 && (text[size - 1] == ']' || memchr(text, ':', size) == NULL);
+
+    return lacks ? ADDRESS_USUAL_PORT : "";
+}
+
+bool address_is_name(const char *text)
+{
+    struct address_parts parts;
+    const char *reason;
+
+    return address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
+           parts.port != 0;
+}
+
 int address_from_text(const char *text, struct gossip_address *ret_address)
 {
     struct address_parts parts;

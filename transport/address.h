@@ -35,6 +35,13 @@ int address_parse(const char *text, struct address_parts *ret_parts, const char 
  * numeric, or the port is 0. */
 int address_from_text(const char *text, struct gossip_address *ret_address);
 
+/* What to append to text[size] so that it has a port: ADDRESS_USUAL_PORT, or nothing. */
+#define ADDRESS_USUAL_PORT ":7001"
+const char *address_missing_port(const char *text, size_t size);
+
+/* Whether text is a well-formed "NAME:PORT" to which one can send. */
+bool address_is_name(const char *text);
+
 bool address_is_ipv4(const struct gossip_address *address);
 bool address_is_loopback(const struct gossip_address *address);
 

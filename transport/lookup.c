@@ -83,12 +83,17 @@ static int lookup_name(const struct transport_system *system, const struct addre
 {
     /* No AI_ADDRCONFIG: it would hide ::1 on a machine that has only the loopback interface. */
     static const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM};
+    static const struct addrinfo of_ipv4 = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
     struct addrinfo *answers = NULL;
     struct gossip_address *addresses;
     size_t capacity = 0;
     size_t count;
     int result = system->look_up(parts->name, NULL, &hints, &answers);
 
+    /* musl fails if the question for one family fails. A router without an uplink may answer only
+     * the one for IPv4. glibc returns what it got, so asking again would only double the wait. */
+    if (system->fails_for_one_family && (result == EAI_AGAIN || result == EAI_FAIL))
+        result = system->look_up(parts->name, NULL, &of_ipv4, &answers);
     if (result != 0)
         return explain_resolver(parts->name, result, explanation);
     for (const struct addrinfo *answer = answers; answer != NULL; answer = answer->ai_next)

@@ -23,4 +23,7 @@ const struct transport_system transport_system = {
     .bind = system_bind,
     .look_up = getaddrinfo,
     .free_answers = freeaddrinfo,
+#ifndef __GLIBC__
+    .fails_for_one_family = true,
+#endif
 };

@@ -6,6 +6,7 @@
 #define TRANSPORT_SYSTEM_H
 
 #include <netdb.h>
+#include <stdbool.h>
 #include <sys/socket.h>
 
 struct transport_system {
@@ -20,6 +21,7 @@ struct transport_system {
     int (*look_up)(const char *name, const char *service, const struct addrinfo *hints,
                    struct addrinfo **ret_answers);
     void (*free_answers)(struct addrinfo *answers);
+    bool fails_for_one_family; /* look_up() gives no address unless both questions are answered. */
 };
 
 extern const struct transport_system transport_system;

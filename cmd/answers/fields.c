@@ -22,6 +22,7 @@ const struct json_field peer_fields[] = {
     {JSON_FIELD(struct shown_peer, "progress", progress), OR_NULL},
     {JSON_FIELD(struct shown_peer, "lacks_revocation", member.lacks_revocation)},
     {JSON_FIELD(struct shown_peer, "removed", is_removed)},
+    {JSON_FIELD(struct shown_peer, "stopped", has_stopped)},
     {0},
 };
 

@@ -96,9 +96,15 @@ const char *health_explain(const struct subject *subject, size_t index,
     struct gossip_stats stats;
 
     if (health->progress == GOSSIP_PROGRESS_UNHEARD) {
-        text_print(ret_text, "no node has heard it for %s",
-                   units_write_roughly(health->for_ms).text);
-        return "start it or mend the network; if it is gone, use `gossip remove`";
+        bool has_stopped = host_has_stopped(subject->gossip, index);
+
+        text_print(ret_text, "no node has heard it for %s%s",
+                   units_write_roughly(health->for_ms).text,
+                   has_stopped ? ", since it stopped" : "");
+        if (has_stopped)
+            return "start it; if it is gone, use `gossip remove`";
+        return "start it or mend the network; if it has a new address, name that with --join, or "
+               "use --lan at both nodes; if it is gone, use `gossip remove`";
     }
     if (health->progress == GOSSIP_PROGRESS_TOO_OLD && health->seq == 0) {
         text_add(ret_text,

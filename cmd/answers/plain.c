@@ -277,6 +277,15 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
     return GOSSIP_OK;
 }
 
+static void add_stops(const struct subject *subject, struct text *ret_text)
+{
+    struct gossip_peer peer;
+
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+        if (host_has_stopped(subject->gossip, i) && !subject_is_former(subject, i, &peer))
+            text_print(ret_text, "%s has stopped\n", peer_name(subject, &peer));
+}
+
 /* Addresses to join where no node has answered. */
 static void add_joins(const struct subject *subject, struct text *ret_text)
 {
@@ -360,6 +369,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
                    "and %zu that are out or have left, or are expired; --former lists them\n",
                    former);
     health_add_warnings(subject, strlen("warning  "), ret_text);
+    add_stops(subject, ret_text);
     add_joins(subject, ret_text);
     add_strangers(subject, ret_text);
     return error;

@@ -28,7 +28,8 @@ static const struct {
     [PROBLEM_ALONE] =
         {"alone",
          "there should be other nodes, and none of them answers; start one, check the network, and "
-         "look at `gossip peers`; if "
+         "look at `gossip peers`; if addresses have changed, name a member with --join, or use "
+         "--lan at all nodes of one network; if "
          "`gossip members` at another node shows this one as left, `gossip remove` it there; if a "
          "restore here or there has undone `gossip renew cluster`, repeat that"},
     [PROBLEM_HELD] = {"held",

@@ -318,6 +318,7 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
     shown.reach = subject_reach(subject, index, &shown.peer);
     shown.standing = subject_standing(subject, member->key);
     shown.is_removed = subject_is_removed(subject, member);
+    shown.has_stopped = host_has_stopped(subject->gossip, index);
     shown.author = subject_author_of(subject, member->key);
     shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : NULL;
     *ret_peer = shown;

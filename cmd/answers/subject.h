@@ -149,6 +149,7 @@ struct shown_peer {
     enum reach reach;
     const char *standing;
     bool is_removed;         /* Its standing is "evicted" then, as released. */
+    bool has_stopped;        /* It has said goodbye. Its reach is silent then. */
     const char *author;      /* As which it writes now; NULL: none is known. */
     uint64_t lacks;          /* UINT64_MAX: it takes no part, or has not told what it has. */
     uint64_t lacks_since_ms; /* When the oldest such event was written; UINT64_MAX: none. */

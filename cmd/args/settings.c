@@ -380,5 +380,6 @@ void settings_clear(struct settings *settings)
         free(settings->items[i].copy);
     }
     free(settings->items);
+    free(settings->completed);
     *settings = (struct settings){0};
 }

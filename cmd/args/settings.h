@@ -24,6 +24,7 @@ struct settings {
     struct setting *items; /* The weakest first. */
     size_t count;
     size_t capacity;
+    char *completed; /* Values that the verb has added to, in one block; or NULL. */
 };
 
 /* A row with this reader names a configuration file. */

@@ -55,6 +55,7 @@ server_sources = files(
   'invite/line.c',
   'invite/new_node.c',
   'node/inviter.c',
+  'node/lan_sockets.c',
   'node/notify.c',
   'node/own_addresses.c',
   'node/process.c',

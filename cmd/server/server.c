@@ -21,7 +21,7 @@
 #include "cmd/base/text_file.h"
 #include "cmd/server/api/listener.h"
 #include "cmd/server/api/microhttpd.h"
-#include "gossip/base/typed.h"
+#include "cmd/server/node/lan_sockets.h"
 #include "gossip/format/datagram.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
@@ -36,7 +36,6 @@ enum {
     LOCKED_TRIES = 200,
     LOCKED_WAIT_MS = 5,
     FAULTS_FILE_MAX = 65536,
-    INVITER_FILE_MAX = 1024,
     /* At boot an interface may get its address, and a resolver its network, after we start. */
     ADDRESS_WAIT_MS = 10000,
     ADDRESS_TRY_MS = 200,
@@ -107,37 +106,6 @@ static int check_store(struct gossip_server *server)
         return is_running < 0 ? is_running : GOSSIP_OK;
     return complain_of(directory_check_store(server->directory.path, server->identity, &complaint),
                        &complaint);
-}
-
-enum family { FAMILY_IPV4 = 1, FAMILY_IPV6 = 2, FAMILY_BOTH = 3 };
-
-static enum family family_of(const struct gossip_address *address)
-{
-    static const uint8_t any[16];
-
-    if (memcmp(address->ip, any, sizeof(any)) == 0)
-        return FAMILY_BOTH; /* It listens on all addresses. */
-    return address_is_ipv4(address) ? FAMILY_IPV4 : FAMILY_IPV6;
-}
-
-/* A socket for IPv6 alone cannot reach IPv4 addresses, and the reverse. So refuse such options at
- * once. A name is allowed, since it may get an address of the other kind. */
-static int check_families(const struct gossip_server *server, const struct node_options *options)
-{
-    size_t count;
-    const struct gossip_address *joins = joins_addresses(server->joins, &count);
-    struct gossip_address bound;
-    unsigned reachable = 0;
-
-    server->transport->ops->address(server->transport, &bound);
-    for (size_t i = 0; i < count; i++)
-        reachable |= family_of(&bound) & family_of(&joins[i]);
-    if (count == 0 || reachable != 0 || joins_have_names(server->joins))
-        return GOSSIP_OK;
-    complain("--listen %s and --join %s: one is IPv4 and the other IPv6; listen on :PORT for both, "
-             "or join an address of the same kind",
-             options->listen, options->joins[0]);
-    return GOSSIP_ERR_INVALID;
 }
 
 /* Sets the faults in the file before the first datagram. */
@@ -296,6 +264,7 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
                 .payload_max = options->node.payload_max,
                 .joins = joins_list(server->joins),
                 .inviter = server->inviter,
+                .listen = options->listen,
                 .advertise = address_is_any(&server->advertised) ? NULL : options->advertise,
                 .keep = options->keep,
                 .unheard_ms = options->unheard_ms,
@@ -320,28 +289,23 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
     return error;
 }
 
-/* Reads the address at which the node was admitted, if it joins that. */
+/* Reads the ways to the inviter. The node may join the one at which it was admitted. */
 static int find_inviter(struct gossip_server *server)
 {
-    struct file_path path = directory_path(&server->directory, DIRECTORY_INVITER);
-    struct text *text = &server->inviter_address;
-    struct typed typed;
-    const char *line;
-    size_t size;
-    int error;
+    struct inviter_file *file = &server->inviter_file;
+    struct node_options *options = &server->options;
+    struct complaint complaint;
+    int error =
+        complain_of(inviter_file_read(server->directory.path,
+                                      "remove it, and name a node with --join", &complaint, file),
+                    &complaint);
 
-    if (server->options.join_count > 0 || (access(path.text, F_OK) < 0 && errno == ENOENT))
-        return GOSSIP_OK;
-    error =
-        text_file_read(path.text, INVITER_FILE_MAX, "remove it, and name a node with --join", text);
-    typed_begin(&typed, text->data, text->size);
-    if (error == GOSSIP_OK && typed_next(&typed, &line, &size)) {
-        text->data[(size_t)(line - text->data) + size] = '\0';
-        if (directory_needs_inviter(line, server->store))
-            server->options.joins[server->options.join_count++] = line;
-    }
+    if (options->join_count == 0 && file->count > 0 &&
+        directory_needs_inviter(file->ways[0], server->store))
+        options->joins[options->join_count++] = file->ways[0];
     /* The error is printed. A node that knows where others are can do without the file. */
-    return error < 0 && directory_has_met(server->store) ? GOSSIP_OK : error;
+    return error < 0 && options->join_count == 0 && !directory_has_met(server->store) ? error
+                                                                                      : GOSSIP_OK;
 }
 
 /* A check does not open the store, so it cannot tell whether the node joins its inviter. */
@@ -353,6 +317,8 @@ static int open_joins(struct gossip_server *server, struct node_options *options
         error = surroundings_open(&server->around);
     if (error == GOSSIP_OK)
         error = joins_open(options->joins, options->join_count, server->around, &server->joins);
+    if (error == GOSSIP_OK)
+        error = joins_add_ways(server->joins, &server->inviter_file);
     if (error == GOSSIP_OK &&
         faccessat(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
         joins_note_founder(server->joins);
@@ -441,7 +407,11 @@ static int open_node(struct gossip_server *server, struct node_options *options)
     if (error == GOSSIP_OK)
         error = open_transport(server, options);
     if (error == GOSSIP_OK)
-        error = check_families(server, options);
+        error = joins_check_families(server->joins, server->transport, options->listen);
+    if (error == GOSSIP_OK)
+        server->transport->ops->address(server->transport, &server->bound);
+    if (error == GOSSIP_OK && options->is_lan)
+        error = lan_sockets_open(&server->bound, &server->lan.medium);
     if (error == GOSSIP_OK)
         error = inviter_open(&server->directory, server->identity, &server->transport,
                              &server->inviter);
@@ -497,7 +467,7 @@ static void close_node(struct gossip_server *server)
     troubles_clear(&server->troubles);
     joins_close(server->joins);
     surroundings_close(server->around);
-    text_clear(&server->inviter_address);
+    lan_sockets_close(server->lan.medium);
     gossip_identity_destroy(server->identity);
     api_response_clear(&server->answer);
     directory_close(&server->directory);
@@ -520,16 +490,14 @@ static void log_page(struct gossip_server *server)
 
 static void log_ready(struct gossip_server *server)
 {
-    struct gossip_address address;
     struct gossip_stats stats;
     struct names *names;
     struct text clock = {0};
 
-    server->transport->ops->address(server->transport, &address);
     gossip_stats(server->gossip, &stats);
     log_begin(server->log, MESSAGE_READY);
     log_add(server->log, FIELD_NODE, gossip_identity_name(server->identity));
-    log_add_address(server->log, FIELD_ADDRESS, &address);
+    log_add_address(server->log, FIELD_ADDRESS, &server->bound);
     log_add_number(server->log, FIELD_BOOT, stats.boot);
     if (names_of(server->gossip, &names) == GOSSIP_OK) {
         clock.failed = names_fold(names, server->gossip, FOLD_MANY) < 0;
@@ -604,9 +572,13 @@ static void log_notices(struct gossip_server *server)
             name = names_get(names, notice.dot.author);
         else if (notice.dot.author == gossip_self(server->gossip))
             name = gossip_identity_name(server->identity);
-        log_notice(server->log, &notice, name,
-                   notice.kind == GOSSIP_NOTICE_DISK_FULL ? host_store_explanation(server->gossip)
-                                                          : host_notice_text(server->gossip));
+        if (host_tells_of_stop(server->gossip, &notice))
+            log_stop_of_peer(server->log, &notice);
+        else
+            log_notice(server->log, &notice, name,
+                       notice.kind == GOSSIP_NOTICE_DISK_FULL
+                           ? host_store_explanation(server->gossip)
+                           : host_notice_text(server->gossip));
         if (named)
             names_destroy(names);
     }
@@ -688,7 +660,7 @@ static int run_http(struct gossip_server *server)
 }
 
 /* Those of clients come first. */
-enum { WAIT_PROBES = API_ASKERS, WAIT_PAGE, WAIT_GOSSIP, WAIT_JOINS, WAIT_OWN, WAITS };
+enum { WAIT_PROBES = API_ASKERS, WAIT_PAGE, WAIT_GOSSIP, WAIT_JOINS, WAIT_LAN, WAIT_OWN, WAITS };
 
 static void list_waits(struct gossip_server *server, struct pollfd ret_waits[WAITS])
 {
@@ -701,6 +673,7 @@ static void list_waits(struct gossip_server *server, struct pollfd ret_waits[WAI
     ret_waits[WAIT_PAGE].fd = http_tcp_poll_fd(server->page.server);
     ret_waits[WAIT_GOSSIP].fd = gossip_poll_fd(server->gossip);
     ret_waits[WAIT_JOINS].fd = server->around->poll_fd;
+    ret_waits[WAIT_LAN].fd = server->lan.medium ? server->lan.medium->poll_fd : -1;
     ret_waits[WAIT_OWN].fd = server->own;
 }
 
@@ -733,6 +706,7 @@ int gossip_server_timeout_ms(struct gossip_server *server)
     timeout_ms = earlier(gossip_timeout_ms(server->gossip), http_timeouts_ms(server));
     timeout_ms = earlier(timeout_ms, http_tcp_timeout_ms(server->page.server));
     timeout_ms = earlier(timeout_ms, joins_timeout_ms(server->joins));
+    timeout_ms = earlier(timeout_ms, lan_timeout_ms(&server->lan));
     timeout_ms = earlier(timeout_ms, api_prune_timeout_ms(server->api));
     timeout_ms = earlier(timeout_ms, api_count_timeout_ms(server->api));
     timeout_ms = earlier(timeout_ms, inviter_timeout_ms(server->inviter));
@@ -771,6 +745,9 @@ static int run_turn(struct gossip_server *server, int wait_ms)
     if (error == GOSSIP_OK)
         error = joins_run(server->joins, waits[WAIT_JOINS].revents != 0, server->gossip,
                           server->transport, server->log);
+    if (error == GOSSIP_OK)
+        lan_run(&server->lan, waits[WAIT_LAN].revents != 0, server->gossip, &server->bound,
+                server->log);
     note_work(server, "joins");
     if (error == GOSSIP_OK && (waits[WAIT_PAGE].revents != 0 || is_page_due))
         error = http_tcp_run(server->page.server);

@@ -9,6 +9,7 @@
 #include "cmd/server/api/http_tcp.h"
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/joins.h"
+#include "cmd/server/node/lan.h"
 #include "cmd/server/node/options.h"
 #include "cmd/server/node/troubles.h"
 #include "cmd/server/node/turns.h"
@@ -39,11 +40,13 @@ struct gossip_server {
     struct gossip_identity *identity;
     struct gossip_store *store; /* Counts and times the calls of the real store. */
     bool is_running;            /* A check has found the node running. */
-    struct text inviter_address;
+    struct inviter_file inviter_file;
     struct surroundings *around;
     struct joins *joins;
     struct gossip_transport *transport;
+    struct gossip_address bound;
     struct gossip_address advertised;
+    struct lan lan;
     struct inviter *inviter; /* Belongs to transport. */
     bool allows_faults;      /* transport is then one of faults_open(). */
     size_t fault_count;

@@ -457,6 +457,8 @@ __attribute__((noinline)) static void complain_of_no_socket(const struct directo
     if (node_files_are_shared(directory->descriptor))
         complain("no node is running on %s; wait for it: `gossip wait --dir %s up`", path,
                  shell_word(path).text);
+    else if (node_files_have_only_socket(directory->descriptor))
+        complain(ONLY_SOCKET, path);
     else if (lock_find_holder(lock.text, &pid))
         complain("process %ld has %s open and serves no socket; if it is just starting, run "
                  "`gossip wait --dir %s up`" LINK_SERVER,

@@ -1,6 +1,7 @@
 /* `gossip init` and `gossip join`. */
 #include "cmd/args/command.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,43 +34,53 @@ static bool check_name(struct command_line *line, const char *name)
 
 /* Under `sudo -E`, root has the home of a user, whose other programs need these folders too. So
  * root makes a folder as the owner of its parent. A chown() afterwards could be led to another
- * folder. */
-static void make_folder(int parent, const char *name)
+ * folder. Returns 0 or an errno. */
+static int make_folder(int parent, const char *name)
 {
     struct stat status;
     bool is_for_other = geteuid() == 0 && fstat(parent, &status) == 0 && status.st_uid != 0;
+    int failure;
 
     if (is_for_other) {
         setfsgid(status.st_gid);
         setfsuid(status.st_uid);
     }
-    (void)mkdirat(parent, name, 0700);
+    failure = mkdirat(parent, name, 0700) < 0 ? errno : 0;
     if (is_for_other) {
         setfsuid(0);
         setfsgid(getegid());
     }
+    return failure != 0 && faccessat(parent, name, F_OK, 0) < 0 ? failure : 0;
 }
 
-/* A new user may lack the folders above the default directory. A failure shows at the next step. */
-static void make_parents(const struct command_line *line)
+/* A new user may lack the folders above the default directory. Prints an error. */
+static enum exit_code make_parents(const struct command_line *line)
 {
     const char *usual = default_directory();
     char path[PATH_MAX];
 
     /* Messages advise `init --dir` with this path, so it counts even if it is named. */
     if (!usual || strcmp(line->directory, usual) != 0)
-        return;
+        return EXIT_OK;
     for (const char *at = usual, *end; (end = strchr(at + 1, '/')) != NULL; at = end) {
         int parent;
+        int failure;
 
         snprintf(path, sizeof(path), "%.*s/", (int)(at - usual), usual);
         parent = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
         if (parent < 0)
-            return;
+            break; /* The next step meets the same error, and reports it. */
         snprintf(path, sizeof(path), "%.*s", (int)(end - at - 1), at + 1);
-        make_folder(parent, path);
+        failure = *path ? make_folder(parent, path) : 0;
         close(parent);
+        if (failure != 0) {
+            snprintf(path, sizeof(path), "%.*s", (int)(end - usual), usual);
+            errno = failure;
+            return complain_of_system("cannot make the folder", path,
+                                      "name another directory with --dir");
+        }
     }
+    return EXIT_OK;
 }
 
 static enum exit_code tell(const struct new_node *node, bool json)
@@ -132,8 +143,9 @@ static enum exit_code run_init(struct command_line *line)
         return line->code;
     keep_secrets_from_dumps();
     node.has_small_pages = wants_small_pages(line);
-    make_parents(line);
-    code = options.cluster ? directory_cluster(options.cluster, &cluster) : EXIT_OK;
+    code = make_parents(line);
+    if (code == EXIT_OK && options.cluster)
+        code = directory_cluster(options.cluster, &cluster);
     if (code == EXIT_OK)
         code = exit_for(new_node_make_keys(&node, options.name, options.rights, cluster));
     if (code == EXIT_OK)
@@ -261,8 +273,9 @@ static enum exit_code run_join(struct command_line *line)
     if (code == EXIT_OK && !node.identity) {
         guest.may_rename = !guest.name;
         guest.name = guest.name ? guest.name : default_name();
-        make_parents(line);
-        code = exit_for(new_node_make(&node, line->directory));
+        code = make_parents(line);
+        if (code == EXIT_OK)
+            code = exit_for(new_node_make(&node, line->directory));
     }
     if (code == EXIT_OK)
         code = tell(&node, line->json);

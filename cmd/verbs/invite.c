@@ -27,17 +27,10 @@ struct invite_options {
 
 static void add_address(struct command_line *line, void *field)
 {
-    char *addresses = field;
-    const char *fault = invite_check_addresses(line->value);
-    size_t size = strlen(addresses);
+    const char *fault = invite_add_addresses(field, line->value);
 
-    if (!fault && size + 1 + strlen(line->value) >= INVITE_ADDRESSES_SIZE)
-        fault = "the addresses are too long";
     if (fault)
         command_line_refuse(line, "--address \"%s\": %s", line->value, fault);
-    else
-        snprintf(addresses + size, INVITE_ADDRESSES_SIZE - size, "%s%s", size ? "," : "",
-                 line->value);
 }
 
 static enum exit_code revoke_one(const struct command_line *line, const char *which)
@@ -122,8 +115,9 @@ static const struct command_option options[] = {
      .repeats = true,
      OPTION_BY(add_address, struct invite_options, addresses),
      .value = "ADDR:PORT",
-     .text = "where others reach this node, by address or name; may be repeated (that of "
-             "--advertise, or those it listens on)"},
+     .text = "where others reach this node, by address or name; the port is 7001 if you leave it "
+             "out; may be repeated (that of "
+             "--advertise, or those it listens on and its host name)"},
     {.name = "rights",
      OPTION_BY(rights_read_option, struct invite_options, rights),
      .value = "LIST",

@@ -403,7 +403,8 @@ static enum exit_code get_by_invitation(const struct directory *directory,
         complain("renew: the invitation is for another cluster; ask a member of this node's");
         return EXIT_CONFIGURATION;
     }
-    return exit_for(guest_ask(&guest, ret_identity));
+    error = guest_ask(&guest, ret_identity);
+    return exit_for(error < 0 ? error : guest_save_inviter(&guest));
 }
 
 static enum exit_code tell_node(const struct gossip_identity *identity, bool json)

@@ -72,7 +72,9 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
     while ((code = look(path, true)) == EXIT_NO_NODE && now_ms() < end_ms)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
     if (code == EXIT_NO_NODE) {
-        if (stat(path, &status) < 0)
+        if (stat(path, &status) < 0 && strstr(path, "://"))
+            complain("no node is up on %s: that is a URL, but --dir takes a directory", path);
+        else if (stat(path, &status) < 0)
             complain(
                 "no node is up on %s: there is no such directory; `gossip init --dir %s` makes one",
                 path, shell_word(path).text);

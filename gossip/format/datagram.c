@@ -114,6 +114,72 @@ enum gossip_verdict greeting_open(const struct gossip_crypto *crypto,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
+enum {
+    BEACON_NONCE_OFFSET = TAG_OFFSET + TAG_SIZE,
+    BEACON_SENDER_OFFSET = BEACON_NONCE_OFFSET + GOSSIP_NONCE_SIZE,
+    BEACON_PORT_OFFSET = BEACON_SENDER_OFFSET + GOSSIP_ID_SIZE,
+};
+
+/* The tag covers the sender's address, so a copy from elsewhere is worthless. The zone differs from
+ * machine to machine. */
+static void beacon_tag(const struct gossip_crypto *crypto,
+                       const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE], struct gossip_address from,
+                       const uint8_t *data, uint8_t ret_tag[TAG_SIZE])
+{
+    address_set_zone(&from, 0);
+    crypto->keyed_hash(ret_tag, gate, GOSSIP_CLUSTER_SECRET_SIZE,
+                       (const struct gossip_piece[]){
+                           {GOSSIP_DOMAIN_BEACON, sizeof(GOSSIP_DOMAIN_BEACON)},
+                           {data, GOSSIP_HEADER_SIZE},
+                           {data + BEACON_NONCE_OFFSET, BEACON_SIZE - BEACON_NONCE_OFFSET},
+                           {from.ip, sizeof(from.ip)}},
+                       4);
+}
+
+/* Encrypts or decrypts the id of a beacon's sender. */
+static void beacon_mask(const struct gossip_crypto *crypto,
+                        const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE], const uint8_t *nonce,
+                        const uint8_t *id, uint8_t ret_id[GOSSIP_ID_SIZE])
+{
+    crypto->keyed_hash(
+        ret_id, gate, GOSSIP_CLUSTER_SECRET_SIZE,
+        (const struct gossip_piece[]){{GOSSIP_DOMAIN_BEACON, sizeof(GOSSIP_DOMAIN_BEACON)},
+                                      {nonce, GOSSIP_NONCE_SIZE}},
+        2);
+    for (size_t i = 0; i < GOSSIP_ID_SIZE; i++)
+        ret_id[i] ^= id[i];
+}
+
+void beacon_write(const struct gossip_crypto *crypto,
+                  const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE], const struct beacon *beacon,
+                  uint8_t ret_data[BEACON_SIZE])
+{
+    memset(ret_data, 0, BEACON_SIZE);
+    header_write(ret_data, DATAGRAM_BEACON);
+    memcpy(ret_data + BEACON_NONCE_OFFSET, beacon->nonce, GOSSIP_NONCE_SIZE);
+    beacon_mask(crypto, gate, beacon->nonce, beacon->sender, ret_data + BEACON_SENDER_OFFSET);
+    put_fixed(ret_data + BEACON_PORT_OFFSET, beacon->address.port, 2);
+    beacon_tag(crypto, gate, beacon->address, ret_data, ret_data + TAG_OFFSET);
+}
+
+bool beacon_open(const struct gossip_crypto *crypto, const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE],
+                 const struct gossip_datagram *datagram, struct beacon *ret_beacon)
+{
+    const uint8_t *data = datagram->data;
+    uint8_t tag[TAG_SIZE];
+
+    if (datagram->size != BEACON_SIZE || get_fixed(data + BEACON_PORT_OFFSET, 2) == 0)
+        return false;
+    beacon_tag(crypto, gate, datagram->address, data, tag);
+    if (!gossip_equal(tag, data + TAG_OFFSET, TAG_SIZE))
+        return false;
+    memcpy(ret_beacon->nonce, data + BEACON_NONCE_OFFSET, GOSSIP_NONCE_SIZE);
+    beacon_mask(crypto, gate, ret_beacon->nonce, data + BEACON_SENDER_OFFSET, ret_beacon->sender);
+    ret_beacon->address = datagram->address;
+    ret_beacon->address.port = (uint16_t)get_fixed(data + BEACON_PORT_OFFSET, 2);
+    return true;
+}
+
 enum { GREETING_SIGNED_MAX = 32 + GOSSIP_KEY_SIZE + GOSSIP_ID_SIZE + GOSSIP_HELLO_SIZE };
 
 static size_t greeting_signed(const uint8_t cluster[GOSSIP_KEY_SIZE], enum datagram_kind kind,

@@ -17,6 +17,8 @@ enum datagram_kind {
     DATAGRAM_WELCOME = 2,
     DATAGRAM_BOX = 3,
     DATAGRAM_UPDATE = 4,
+    /* 5 and 6 are those of invitations. */
+    DATAGRAM_BEACON = 7, /* It goes to a port of its own, so datagram_kind() refuses it. */
 };
 
 enum message_kind {
@@ -45,6 +47,7 @@ enum message_kind {
     MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this and the following ones. */
     MESSAGE_BRANCH_ASK = 24,
     MESSAGE_BRANCH = 25,
+    MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 does not know it. */
     MESSAGE_KINDS,
 };
 
@@ -101,6 +104,24 @@ void update_write(const struct gossip_crypto *crypto, const uint8_t key[32],
                   const struct update_header *header, const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE],
                   const struct renewal *renewal, const uint8_t secret[GOSSIP_CLUSTER_SECRET_SIZE],
                   uint8_t ret_data[UPDATE_SIZE]);
+
+/* A beacon tells the members on a local network where its sender is. It is as large as the hello
+ * that answers it. */
+enum { BEACON_SIZE = GOSSIP_HELLO_SIZE };
+
+struct beacon {
+    uint8_t nonce[GOSSIP_NONCE_SIZE];
+    uint8_t sender[GOSSIP_ID_SIZE]; /* Only members can read it. */
+    struct gossip_address address;  /* The datagram must come from this IP address. */
+};
+
+void beacon_write(const struct gossip_crypto *crypto,
+                  const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE], const struct beacon *beacon,
+                  uint8_t ret_data[BEACON_SIZE]);
+
+/* Whether datagram is a beacon with this secret, and comes from where it was made. */
+bool beacon_open(const struct gossip_crypto *crypto, const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE],
+                 const struct gossip_datagram *datagram, struct beacon *ret_beacon);
 
 /* The header of a box. */
 struct box_header {

@@ -6,6 +6,7 @@
 #define GOSSIP_HANDLE_H
 
 #include "gossip/floors/arrivals.h"
+#include "gossip/library/admin/ways.h"
 #include "gossip/library/disk/floor_export.h"
 #include "gossip/library/disk/room.h"
 #include "gossip/library/event_copy.h"
@@ -21,6 +22,7 @@ struct gossip {
     struct gossip_options options;
     struct gossip_address *joins; /* A copy of the addresses to join; options.joins points to it. */
     struct gossip_address advertised; /* The same for options.advertised. */
+    struct ways ways;
     struct gossip_node *node;
     int failed;              /* The error that has stopped it for good. */
     unsigned no_memory;      /* Batches in a row that were dropped. */

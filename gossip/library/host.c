@@ -9,7 +9,9 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/former.h"
 #include "gossip/members/members.h"
+#include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
+#include "gossip/sync/beacons.h"
 #include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
@@ -17,6 +19,38 @@
 void host_switch_off(struct gossip *gossip, unsigned without)
 {
     gossip->node->lasting.without = without;
+}
+
+bool host_make_beacon(struct gossip *gossip, const struct gossip_address *from, unsigned round,
+                      uint8_t *ret_data)
+{
+    return check_readable(gossip) >= 0 && !gossip->is_start_unsaved &&
+           beacons_make(gossip->node, from, round, ret_data);
+}
+
+void host_receive_beacon(struct gossip *gossip, const struct gossip_datagram *datagram)
+{
+    if (check_readable(gossip) >= 0 &&
+        beacons_receive(gossip->node, datagram, handle_now_ms(gossip)) > 0)
+        gossip->deadline_ms = 0;
+}
+
+bool host_has_stopped(const struct gossip *gossip, size_t index)
+{
+    const struct gossip_node *node = gossip->node;
+
+    return index < node->peers.count && presence_has_stopped(node, node->peers.items[index]);
+}
+
+bool host_tells_of_stop(const struct gossip *gossip, const struct gossip_notice *notice)
+{
+    const struct peers *peers = &gossip->node->peers;
+
+    for (size_t i = 0; notice->kind == GOSSIP_NOTICE_PEER_SILENT && i < peers->count; i++) {
+        if (peer_key_digits(&peers->items[i]->certificate) == notice->number)
+            return host_has_stopped(gossip, i);
+    }
+    return false;
 }
 
 int host_found_cluster(struct gossip *gossip)

@@ -45,6 +45,28 @@ enum { HOST_SHARES = 4 };
 void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
 
+/* Sets the ways to the inviter (admin/ways.h). key is the inviter's, or NULL if it is not known. An
+ * address that was a way before keeps its pace. NOMEM. */
+int ways_set(struct gossip *gossip, const uint8_t *key, const struct gossip_address *addresses,
+             size_t count);
+
+/* Whether the node tries those ways now. */
+bool ways_are_needed(const struct gossip *gossip);
+
+/* Removes the loopback addresses from those of a name: many machines have one name, and each
+ * resolves it to itself. Returns how many are left. */
+size_t ways_drop_loopback(struct gossip_address *addresses, size_t count);
+
+/* As in sync/beacons.h. ret_data has room for BEACON_SIZE. Without memory, a beacon is lost. */
+bool host_make_beacon(struct gossip *gossip, const struct gossip_address *from, unsigned round,
+                      uint8_t *ret_data);
+void host_receive_beacon(struct gossip *gossip, const struct gossip_datagram *datagram);
+
+/* Whether the peer at index has said goodbye, and has not been heard since. The second takes the
+ * notice that a peer is silent. */
+bool host_has_stopped(const struct gossip *gossip, size_t index);
+bool host_tells_of_stop(const struct gossip *gossip, const struct gossip_notice *notice);
+
 /* Saves that this new node has created its cluster, so that it need not wait for the values of
  * others. Errors as of the store. */
 int host_found_cluster(struct gossip *gossip);

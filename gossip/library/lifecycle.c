@@ -44,6 +44,9 @@ static int check_options(const struct gossip_options *options)
     if (options->period_ms != 0 &&
         (options->period_ms < PERIOD_MIN_MS || options->period_ms > PERIOD_MAX_MS))
         return GOSSIP_ERR_INVALID;
+    if (options->probe_ms != 0 &&
+        (options->probe_ms < PROBE_MIN_MS || options->probe_ms > PROBE_MAX_MS))
+        return GOSSIP_ERR_INVALID;
     return GOSSIP_OK;
 }
 
@@ -142,15 +145,15 @@ int lifecycle_create(const struct gossip_options *given, size_t index_every, siz
     return GOSSIP_OK;
 }
 
-/* Sends the own events that wait for others to go with them. If this fails, peers ask for them
- * after the next start. */
+/* Sends the own events that wait for others to go with them, and the goodbyes. If this fails, peers
+ * notice the silence, and ask for the events after the next start. */
 static void send_rest(struct gossip *gossip)
 {
     struct gossip_transport *transport = gossip->options.transport;
     struct gossip_effects effects;
 
     /* There is no node if gossip_create() has failed. */
-    if (transport == NULL || gossip->node == NULL || gossip->failed < 0 || gossip->is_stale ||
+    if (transport == NULL || gossip->node == NULL || check_usable(gossip) < 0 || gossip->is_stale ||
         gossip->is_start_unsaved || gossip_node_take_rest(gossip->node, &effects) < 0 ||
         effects.datagram_count == 0)
         return;
@@ -190,5 +193,6 @@ void gossip_destroy(struct gossip *gossip)
     event_copy_clear(&gossip->shown);
     gossip_vclock_clear(&gossip->clock);
     free(gossip->joins);
+    free(gossip->ways.items);
     free(gossip);
 }

@@ -281,6 +281,8 @@ int gossip_run(struct gossip *gossip)
     unconfirmed_settle(gossip, false);
     if (more)
         gossip->deadline_ms = 0;
-    error = ttl_work(gossip);
+    error = ways_work(gossip);
+    if (error >= 0)
+        error = ttl_work(gossip);
     return error < 0 ? rebuild_after_error(gossip, error) : GOSSIP_OK;
 }

@@ -19,6 +19,8 @@ bool presence_is_reported(const struct gossip_node *node, const struct peer *pee
 
 bool presence_is_indirect(const struct gossip_node *node, const struct peer *peer)
 {
+    if (presence_has_stopped(node, peer))
+        return false;
     if (presence_is_reported(node, peer) && presence_settled_ms(node, peer) <= node->now_ms)
         return true;
     return peer->state == GOSSIP_PEER_SILENT && node->now_ms < presence_vouched_until(node, peer);
@@ -33,6 +35,17 @@ bool presence_is_pending(const struct peer *peer)
 {
     return peer->state == GOSSIP_PEER_SILENT && peer->presence.verdict_ms != UINT64_MAX &&
            peer->presence.quiet_ms >= KEEP_LEAST_MS;
+}
+
+bool presence_has_ended(const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_SILENT && peer->presence.goodbye_ms != 0;
+}
+
+bool presence_has_stopped(const struct gossip_node *node, const struct peer *peer)
+{
+    return presence_has_ended(peer) &&
+           peer->reported.heard_ms < peer->presence.silent_ms + node_periods(node, GOODBYE_PERIODS);
 }
 
 bool presence_is_quiet(const struct gossip_node *node, const struct peer *peer)

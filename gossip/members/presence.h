@@ -24,8 +24,11 @@
  *   UNREACHED -> ALIVE    A greeting proves the member's address and boot (sync/greet.c).
  *   ALIVE -> SILENT       It misses three exchanges in a row, each after about a period. Two are
  *                         enough if another peer has missed it too. A bad network allows up to 16.
- *                         In an idle cluster, the first of them may begin 20 s after a death.
- *   SILENT -> ALIVE       We hear from it again.
+ *                         In an idle cluster, the first of them may begin 20 s after a death,
+ *                         unless options.probe_ms is shorter.
+ *   ALIVE -> SILENT       It has said goodbye, and the boxes that it sent before have had time to
+ *                         arrive. Its boot has ended, and the user gets the notice at once.
+ *   SILENT -> ALIVE       We hear from it again; after a goodbye, only by a new greeting.
  *
  * An evicted or removed member is out (peer->end, standing.h), and stays UNREACHED.
  *
@@ -61,6 +64,8 @@ enum {
     /* A peer that vouches just after we lost a member may be about to lose it too. Such a vouch
        counts only for this long, and meanwhile we ask five more times. */
     EARLY_VOUCH_PERIODS = 30,
+    /* For this long after a member's goodbye, others may still speak of the boot that has ended. */
+    GOODBYE_PERIODS = 6,
 };
 
 /* Whether we do not reach the member, and a neighbour's report that some node hears it has not run
@@ -77,6 +82,12 @@ bool presence_is_heard(const struct gossip_node *node, const struct peer *peer);
 /* Whether we lost the member after a long idle time, perhaps only to a NAT, and the verdict is
  * still to come. Health does not warn yet. */
 bool presence_is_pending(const struct peer *peer);
+
+/* Whether the boot that we know of a member has said goodbye and ended. */
+bool presence_has_ended(const struct peer *peer);
+
+/* Whether the member has also not been heard since, as far as we know. */
+bool presence_has_stopped(const struct gossip_node *node, const struct peer *peer);
 
 /* Whether nothing has come from peer for a few periods. That is normal in an idle cluster, but the
  * peer could have died unnoticed. */

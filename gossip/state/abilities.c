@@ -6,6 +6,7 @@
 enum {
     V0_3 = GOSSIP_VERSION_NUMBER(0, 3, 0),
     V0_4 = GOSSIP_VERSION_NUMBER(0, 4, 0),
+    V0_6 = GOSSIP_VERSION_NUMBER(0, 6, 0),
     /* A peer that has ignored this many requests for a report probably does not know them. */
     UNANSWERED_MAX = 12,
 };
@@ -34,6 +35,7 @@ static const struct {
     [CAN_PROBE_BEFORE_VOUCHING] = {V0_4, MARK_ONLY},
     [CAN_TELL_OF_NEWCOMERS] = {V0_4, MARK_ONLY},
     [CAN_REOPEN_PATHS] = {V0_4, MARK_ONLY},
+    [CAN_READ_GOODBYES] = {V0_6, VERSION_OR_ASSUMED},
 };
 
 uint32_t ability_since(enum peer_ability ability)

@@ -658,7 +658,7 @@ int targets_configure(struct peers *peers, const struct gossip_address *addresse
 
 bool target_rests(const struct peers *peers, const struct target *target)
 {
-    return !target->urgent && target->peer != NO_PEER &&
+    return !target->urgent && target->once == NULL && target->peer != NO_PEER &&
            (peers->items[target->peer]->state == GOSSIP_PEER_ALIVE ||
             (peers->items[target->peer]->has_left && !target->configured));
 }

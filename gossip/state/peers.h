@@ -14,6 +14,7 @@
 #include "gossip/state/replay.h"
 
 struct flow;
+struct keyring_entry;
 struct proof_half;
 struct signed_record;
 
@@ -162,6 +163,8 @@ struct presence {
     bool has_sought;    /* Another node has told us that this peer cannot reach us. */
     uint64_t quiet_ms;  /* How long it had sent nothing when it first missed an exchange. */
     uint64_t silent_ms; /* When we last gave it up as silent; 0: never. */
+    /* Its boot has said goodbye, and counts as ended from then on; 0: it has not. */
+    uint64_t goodbye_ms;
 
     /* suspicion.c assigns these. */
     /* When another peer last told us that it hears this one; 0: not since it fell silent. */
@@ -238,6 +241,7 @@ struct peer {
     struct gossip_address advertised; /* Where it says that others reach it. Port 0: nowhere. */
     unsigned advertise;               /* So many more exchanges tell it ours. */
     unsigned sought;                  /* Slow rounds that have asked where it is: addresses.c. */
+    uint64_t local_until_ms;          /* Until then it counts as on our network: beacons.c. */
 
     uint64_t boot_count;   /* From its last hello or welcome. */
     struct bucket told;    /* Limits how many addresses we try because this peer named them. */
@@ -266,6 +270,8 @@ struct peer {
     uint64_t asked_ms; /* When we last began an exchange with it. */
     uint64_t asked_at; /* Number of the last delivery here at asked_ms. */
     size_t asked_next;
+    /* When we met it as one of a crowd, and so put our first exchange off: greet.c. */
+    uint64_t put_off_ms;
     uint8_t revisits; /* Exchanges out of turn since it was last in step. */
     bool answered;    /* We have answered its exchange, and it may close that exchange. */
     uint8_t answered_exchange[GOSSIP_NONCE_SIZE];
@@ -338,6 +344,8 @@ struct target {
     bool is_foreign; /* The last hello from there was of another cluster. */
     /* Say hello even if the peer there is alive: its boot or address may have changed. */
     bool urgent;
+    /* greet_once() has asked for a hello with this secret; or NULL. */
+    const struct keyring_entry *once;
     struct sent_hello {
         bool waiting; /* For its welcome. */
         uint8_t nonce[GOSSIP_NONCE_SIZE];
@@ -541,7 +549,7 @@ int targets_configure(struct peers *peers, const struct gossip_address *addresse
                       uint64_t now_ms, uint64_t interval_ms);
 
 /* Whether a target needs no hello: the peer there is alive or has left, and the target is not
- * urgent. */
+ * urgent, nor has a single hello been asked for. */
 bool target_rests(const struct peers *peers, const struct target *target);
 
 #endif

@@ -26,6 +26,7 @@
 
 enum {
     INQUIRIES_MAX = 16,
+    BEACONS_KEPT = 64,
     /* On a busy day this many deliveries happen in a second, or while an exchange is open. */
     RECENT_DELIVERIES = 256,
 };
@@ -121,7 +122,16 @@ struct greeter {
     uint64_t wake_ms;               /* The next event that may cause some comes after this. */
     unsigned calls;                 /* Rounds of hellos that greet_call() has yet to send. */
     uint64_t call_ms;               /* When the next of these rounds may go. */
+    struct bucket meetings;         /* Empty while we meet a crowd. */
+    uint64_t crowded_ms;            /* When we last found it empty. */
     size_t next_called;             /* The target with which that round begins. */
+};
+
+/* The beacons that we have answered: beacons.c. */
+struct beacons {
+    struct bucket answers;
+    uint64_t nonces[BEACONS_KEPT]; /* How the last ones begin, in a ring. */
+    unsigned count;
 };
 
 /* When the node talks to its peers unasked: pace.c. */
@@ -259,6 +269,7 @@ struct gossip_node {
 
     /* Talking to peers. */
     struct greeter greeter;
+    struct beacons beacons;
     struct amnesia amnesia;
     struct clone clone;
     struct pace pace;

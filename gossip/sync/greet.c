@@ -40,12 +40,14 @@ enum {
     CALL_PAUSE_MS = 250,
     CALLED_MAX = 128, /* In one round; three rounds reach the largest tested cluster. */
     CALL_PATIENCE_MAX_MS = 2000,
+    CROWD = 10, /* A node that meets more peers in a second is in a crowd. */
 };
 
 static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
                                          GOSSIP_STRANGERS_PER_SECOND};
 static const struct rate of_hellos = {GOSSIP_HELLOS_PER_SECOND, SECOND_MS, GOSSIP_HELLOS_MAX};
 static const struct rate of_greeted = {1, SECOND_MS, GREETED_MAX};
+static const struct rate of_meetings = {CROWD, SECOND_MS, CROWD};
 static const struct rate of_wakes = {1, 30 * SECOND_MS, 4};
 
 /* Sends a hello or welcome with the secret of entry. message has what is special to its kind. */
@@ -143,6 +145,29 @@ static void forget_address(struct gossip_node *node, const struct gossip_address
     }
 }
 
+/*
+ * Begins to talk with a peer that has just been proven. is_found: we had its address, and have
+ * greeted it, although it is no join.
+ *
+ * While a crowd meets, any two nodes know different certificates. Each exchange then draws lists,
+ * searches and pulls for what the next hellos bring anyway. So we put our own exchange off until
+ * the crowd has met (round.c), unless we need it to prove our address. And a peer that we have
+ * found has been met by others, who have told it where the rest are. A node that hears no join
+ * of its own puts nothing off, since newcomers learn from its exchange whether they are ready.
+ */
+static int begin_talk(struct gossip_node *node, struct peer *peer, bool is_found)
+{
+    bool is_crowded = !bucket_take_one(&node->greeter.meetings, &of_meetings, node->now_ms) &&
+                      presence_find_join(node) != NO_PEER;
+
+    node_wake(node);
+    if (is_crowded)
+        node->greeter.crowded_ms = peer->put_off_ms = node->now_ms;
+    else
+        peer_want_exchange(&node->peers, peer);
+    return is_crowded && is_found ? GOSSIP_OK : addresses_introduce(node, peer->number);
+}
+
 int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_address *address,
                  uint64_t boot_id, uint64_t counter)
 {
@@ -153,6 +178,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     struct target *target;
     bool is_new = peer->state != GOSSIP_PEER_ALIVE || !peer->has_boot || peer->boot_id != boot_id ||
                   !address_equal(&peer->address, address);
+    bool is_found = false;
     int error;
 
     /* The process that we called silent speaks to us again, by itself or from a new address. A
@@ -160,6 +186,8 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (peer->state == GOSSIP_PEER_SILENT && peer->boot_id == boot_id &&
         (counter == 0 || !address_equal(&peer->address, address)))
         peers_note_firewall(&node->peers, peer);
+    if (peer->state != GOSSIP_PEER_ALIVE || peer->boot_id != boot_id)
+        liveness_forget_goodbye(peer);
     if (peer->holdings.is_reported)
         peer_forget_holdings(peer);
     if (is_new)
@@ -192,6 +220,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     error = targets_add(&node->peers, address, number, node->now_ms + node->options.period_ms,
                         node->options.period_ms, &target);
     if (error == GOSSIP_OK) {
+        is_found = target->sent > 0 && !target->configured;
         target->urgent = false;
         target->kept = true;
         target->is_hearsay = false;
@@ -216,10 +245,8 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
                         peer_key_digits(&peer->certificate));
     if (error < 0)
         return error;
-    node_wake(node);
-    peer_want_exchange(&node->peers, peer);
     error = is_double ? addresses_tell_where(node, number, &before) : GOSSIP_OK;
-    return error < 0 ? error : addresses_introduce(node, number);
+    return error < 0 ? error : begin_talk(node, peer, is_found);
 }
 
 /* Finds our hello with this nonce, and the target that got it. Returns NULL if no such hello waits
@@ -507,6 +534,11 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
         return verdict;
     if (node->peers.items[number]->end != NULL)
         return GOSSIP_DATAGRAM_REFUSED;
+    peer = node->peers.items[number];
+    /* A boot that answers a hello from after its goodbye was resumed from a snapshot. */
+    if (presence_has_ended(peer) && peer->boot_id == greeting->message.boot_id &&
+        hello->sent_ms < peer->presence.goodbye_ms)
+        return GOSSIP_DATAGRAM_REPLAYED;
     hello->waiting = false;
     target->is_self = false;
     target->is_foreign = false;
@@ -515,7 +547,6 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     target->interval_ms = node->options.period_ms;
     target->peer = number;
     targets_stir(&node->peers);
-    peer = node->peers.items[number];
     if (note_greeting(node, peer, DATAGRAM_WELCOME, greeting) < 0)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     peer_note_rtt(peer, node->now_ms - hello->sent_ms);
@@ -595,11 +626,13 @@ static int hello_due(struct gossip_node *node, struct target *target)
 {
     uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
     bool is_spared = liveness_spares_hello(node, target);
-    int error = is_spared ? GOSSIP_OK
-                          : send_hello(node, target, authentication_choose(node, target->tries));
+    const struct keyring_entry *entry =
+        target->once != NULL ? target->once : authentication_choose(node, target->tries);
+    int error = is_spared ? GOSSIP_OK : send_hello(node, target, entry);
 
     if (error < 0)
         return error;
+    target->once = NULL;
     target->tries += !is_spared;
     target->due_ms = node->now_ms + pace_jitter(node, target->interval_ms);
     target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
@@ -632,7 +665,7 @@ static bool is_given_up(const struct gossip_node *node, const struct target *tar
 {
     const struct peer *absent = absent_at(node, target);
 
-    if (absent == NULL || target->urgent || target->tries == 0 ||
+    if (absent == NULL || target->urgent || target->once != NULL || target->tries == 0 ||
         rights_expiry_ms(absent->certificate.rights) == 0)
         return false;
     for (size_t i = 0; i < node->peers.count; i++) {
@@ -697,6 +730,21 @@ void greet_wake(struct gossip_node *node)
         targets_stir(peers);
     }
     peers->next_woken += woken;
+}
+
+int greet_once(struct gossip_node *node, const struct gossip_address *address,
+               const struct keyring_entry *entry)
+{
+    struct target *target;
+    int error =
+        targets_add(&node->peers, address, NO_PEER, node->now_ms, node->options.period_ms, &target);
+
+    if (error < 0)
+        return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
+    target_allow_one(&node->peers, target, node->now_ms);
+    target->once = entry;
+    target->due_ms = node->now_ms;
+    return GOSSIP_OK;
 }
 
 uint64_t greet_call(struct gossip_node *node)

@@ -3,6 +3,8 @@
 #include "gossip/history/coverage.h"
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
+#include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/relay.h"
@@ -29,6 +31,12 @@ enum {
      * that, all such members share about one hello every TURN_MS. */
     EAGER_HELLOS = 7,
     TURN_MS = 20000,
+    /* A goodbye may overtake the last events of its sender. It takes effect after a round trip and
+     * this time, but no later than the maximum. */
+    GOODBYE_DELAY_MS = 100,
+    GOODBYE_DELAY_MAX_MS = 500,
+    /* With options.probe_ms, an answer may take at least this part of that time. */
+    PATIENCE_OF_PROBE = 4,
 };
 
 /* A peer that answers after some misses shows that the network loses datagrams, so we raise the
@@ -80,6 +88,11 @@ void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t se
     peer->presence.has_sought = true;
 }
 
+void liveness_forget_goodbye(struct peer *peer)
+{
+    peer->presence.goodbye_ms = 0;
+}
+
 void liveness_note_met(struct gossip_node *node, struct peer *peer)
 {
     if (presence_is_indirect(node, peer)) {
@@ -98,7 +111,7 @@ bool liveness_spares_hello(const struct gossip_node *node, const struct target *
     uint64_t sent_ms = target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms;
     uint64_t others = 0;
 
-    if (!target->kept || target->configured || target->urgent)
+    if (!target->kept || target->configured || target->urgent || target->once != NULL)
         return false; /* We save only on the endless hellos to a lost member's last address. */
     if (peer == NULL || !presence_is_indirect(node, peer))
         return false;
@@ -148,7 +161,10 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     peer->presence.silent_ms = node->now_ms;
     node_hearing_changed(node);
     reports_note_loss(node);
-    look_around(node, peer);
+    if (presence_has_ended(peer))
+        peer->presence.quiet_ms = 0; /* No firewall is to blame. */
+    else
+        look_around(node, peer);
     targets_stir(&node->peers);
     flow_reset(node, peer);
     path_doubt(&peer->path);
@@ -166,8 +182,38 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     } else if (error != GOSSIP_ERR_LIMIT) {
         return error;
     }
+    if (presence_has_ended(peer))
+        return suspicion_note_goodbye(node, peer);
     suspicion_confirm(node, peer);
     return GOSSIP_OK;
+}
+
+int liveness_say_goodbye(struct gossip_node *node)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->peers.met_count && error >= 0; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer_can(peer, CAN_READ_GOODBYES))
+            error = node_send(node, peer->number, MESSAGE_GOODBYE, (const uint8_t *)"", 0);
+    }
+    return error;
+}
+
+enum gossip_verdict liveness_receive_goodbye(struct gossip_node *node, uint32_t number,
+                                             struct reader message, int *ret_error)
+{
+    struct peer *peer = node->peers.items[number];
+
+    (void)message;
+    *ret_error = GOSSIP_OK;
+    if (peer->presence.goodbye_ms != 0)
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    peer->presence.goodbye_ms =
+        node->now_ms + least(GOODBYE_DELAY_MS + peer->near_ms, GOODBYE_DELAY_MAX_MS);
+    peer_stir(&node->peers, peer);
+    return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
 /* How many exchanges in a row a peer may leave without an answer before we call it silent. */
@@ -179,6 +225,13 @@ static unsigned misses_allowed(const struct gossip_node *node, const struct peer
                           MISSED_TO_SILENCE + presence_extra_tries(node));
 }
 
+uint64_t liveness_least_patience(const struct gossip_node *node)
+{
+    if (node->options.probe_ms == 0)
+        return node->options.period_ms;
+    return least(node->options.period_ms, node->options.probe_ms / PATIENCE_OF_PROBE);
+}
+
 uint64_t liveness_patience(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t patience = peer_patience(peer);
@@ -186,21 +239,28 @@ uint64_t liveness_patience(const struct gossip_node *node, const struct peer *pe
     if (peer->presence.suspicion == SUSPICION_HEARD_OF && peer->answers > 0 &&
         !is_hard_to_hear(peer))
         return patience;
-    /* Wait at least a period, and exactly that if we have not measured the round trip yet. */
-    return patience > node->options.period_ms && peer->answers > 0 ? patience
-                                                                   : node->options.period_ms;
+    if (peer->answers == 0)
+        return node->options.period_ms; /* We have not measured the round trip yet. */
+    return most(patience, liveness_least_patience(node));
 }
 
 int liveness_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
 
+    if (peer->state == GOSSIP_PEER_ALIVE && peer->presence.goodbye_ms != 0)
+        return peer->presence.goodbye_ms <= node->now_ms ? fall_silent(node, number) : GOSSIP_OK;
     if (peer->state != GOSSIP_PEER_ALIVE || !peer_has_open_exchange(peer) ||
         node->now_ms - peer->asked_ms < liveness_patience(node, peer))
         return GOSSIP_OK;
     peer_end_exchange(peer);
-    if (flow_busy_until(node, peer) > node->now_ms)
-        return GOSSIP_OK; /* The peer is there, and the exchange waits in a queue. */
+    /* The peer is there, and the exchange probably waits in a queue. But the first one is lost if a
+     * welcome of ours has overtaken it, and readiness waits for its answer. */
+    if (flow_busy_until(node, peer) > node->now_ms) {
+        if (peer->exchanges == 1 && peer->answers == 0)
+            peer_want_exchange(&node->peers, peer);
+        return GOSSIP_OK;
+    }
     peer_note_missed(peer);
     if (peer->presence.missed == 1) {
         peer->presence.quiet_ms =

@@ -1,9 +1,11 @@
 /*
- * Liveness: when a peer that leaves exchanges without an answer is called silent.
+ * Liveness: when a peer is called silent, because it leaves exchanges without an answer or has said
+ * goodbye.
  */
 #ifndef GOSSIP_LIVENESS_H
 #define GOSSIP_LIVENESS_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/state/state.h"
 
 /* If a peer has left an exchange without an answer for too long, that counts as missed; after a few
@@ -11,8 +13,9 @@
 int liveness_review(struct gossip_node *node, uint32_t peer);
 
 /* How long an exchange may stay without an answer: a period, or longer if the path to the peer is
- * long. Shorter if other nodes have trouble to hear the peer. */
+ * long. Shorter if other nodes have trouble to hear the peer, or if options.probe_ms is short. */
 uint64_t liveness_patience(const struct gossip_node *node, const struct peer *peer);
+uint64_t liveness_least_patience(const struct gossip_node *node); /* For a peer that is near. */
 
 /* Call these when peer has answered an exchange; and when its address is proven, before it counts
  * as alive. */
@@ -24,5 +27,13 @@ bool liveness_spares_hello(const struct gossip_node *node, const struct target *
 
 /* Call this when teller says that a peer cannot reach us. seeker may be NO_PEER. */
 void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker);
+
+/* Tells all alive peers that this boot ends. NOMEM. */
+int liveness_say_goodbye(struct gossip_node *node);
+enum gossip_verdict liveness_receive_goodbye(struct gossip_node *node, uint32_t peer,
+                                             struct reader message, int *ret_error);
+
+/* Call this when a process of peer is known to run although it has said goodbye. */
+void liveness_forget_goodbye(struct peer *peer);
 
 #endif

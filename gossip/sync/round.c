@@ -13,12 +13,14 @@
 
 enum {
     /* When a node dies, the node that watches it notices after about this time, and all others some
-     * seconds later. */
+     * seconds later. options.probe_ms can shorten it. */
     WATCH_MS = 20000,
     /* In each period, so many members are asked that may lack a revocation. */
     CONFIRMED_AT_ONCE = 3,
     /* The least pause between routine exchanges with a peer that takes no events. */
     STUCK_PAUSE_PERIODS = 15,
+    /* A first exchange waits at most so long for a crowd to meet. */
+    CROWD_PERIODS = 10,
 };
 
 /* Finds the peer that this node watches: the next alive one in the order of keys, and after the
@@ -56,16 +58,21 @@ static void find_watched(struct gossip_node *node)
 }
 
 /* When the next exchange with an alive peer is due for one of these reasons: to check that the peer
- * is there, to keep the way through a firewall open, or to tell it of new events that it may not
- * hear of from any other node. */
+ * is there, to make up for one that was put off, to keep the way through a firewall open, or to
+ * tell it of new events that it may not hear of from any other node. */
 static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t due = peer_keep_due(peer);
     uint64_t pause = most(least(node->pace.interval_ms, WATCH_MS), node->options.period_ms);
 
+    if (node->options.probe_ms != 0)
+        pause = least(pause, node->options.probe_ms);
     /* The pause begins when we last heard the peer, or last began an exchange with it. */
     if (peer->number == node->turns.watched)
         due = least(due, most(peer->asked_ms, peer->presence.heard_ms) + pause);
+    if (peer->put_off_ms > peer->asked_ms)
+        due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
+                               peer->put_off_ms + node_periods(node, CROWD_PERIODS)));
     if (peer_leans(peer) && peer->in_step_number != node->delivery)
         due = least(due, peer->asked_ms + node->options.period_ms);
     return most(due, flow_busy_until(node, peer));
@@ -189,7 +196,9 @@ static uint64_t find_due(const struct gossip_node *node, const struct peer *peer
         return due;
     if (peer->check_ms != 0 && peer->check_ms < due)
         due = peer->check_ms;
-    if (peer_has_open_exchange(peer))
+    if (peer->presence.goodbye_ms != 0)
+        turn = peer->presence.goodbye_ms;
+    else if (peer_has_open_exchange(peer))
         turn = peer->asked_ms + liveness_patience(node, peer);
     else
         turn = peer_wants_exchange(peer) ? node->now_ms : turn_due(node, peer);

@@ -9,11 +9,12 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/addresses.h"
+#include "gossip/sync/liveness.h"
 
 enum {
-    /* We vouch for a peer without probing if we have heard it within this time. The asker has
-     * already missed it twice, so our news is newer than its doubt. */
-    FRESH_PERIODS = 2,
+    /* We vouch for a peer without probing if we have heard it within the time of so many missed
+     * exchanges. The asker has already missed it twice, so our news is newer than its doubt. */
+    FRESH_MISSES = 2,
     WITNESSES = 3,
     /* Several peers often fall silent together. We wait this long, to ask about all of them in one
      * message. */
@@ -117,10 +118,47 @@ void suspicion_confirm(struct gossip_node *node, struct peer *peer)
     plan_verdict(node, peer, node->now_ms + GATHER_MS);
 }
 
+static int tell_of_silence(struct gossip_node *node, const struct peer *peer)
+{
+    return node_notice(node, GOSSIP_NOTICE_PEER_SILENT, peer->number, (struct gossip_dot){0},
+                       peer_key_digits(&peer->certificate));
+}
+
+int suspicion_note_goodbye(struct gossip_node *node, struct peer *peer)
+{
+    peer->presence.vouched_ms = peer->reported.fresh_ms = 0;
+    peer_suspect(peer, SUSPICION_NONE);
+    /* Until then, a node that has missed the goodbye would vouch without a probe. */
+    plan_verdict(node, peer,
+                 node->now_ms + FRESH_MISSES * liveness_least_patience(node) + GATHER_MS);
+    return peer->has_left ? GOSSIP_OK : tell_of_silence(node, peer);
+}
+
+/* Whether we would watch peer (round.c) if it were alive. */
+static bool would_watch(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct peers *peers = &node->peers;
+    size_t place = peers_place_of_key(peers, node->identity->key);
+
+    for (; peers->by_key[place % peers->count] != peer->number; place++) {
+        if (peers->items[peers->by_key[place % peers->count]]->state == GOSSIP_PEER_ALIVE)
+            return false;
+    }
+    return true;
+}
+
 void suspicion_refute(struct gossip_node *node, struct peer *peer, const struct peer *teller)
 {
+    unsigned periods =
+        peer_can(teller, CAN_PROBE_BEFORE_VOUCHING) ? GOODBYE_PERIODS : EARLY_VOUCH_PERIODS;
+
     if (peer->state != GOSSIP_PEER_SILENT)
         return;
+    /* A vouch names no boot. Only a late one shows that the peer has started again. */
+    if (presence_has_ended(peer) &&
+        node->now_ms < peer->presence.silent_ms + node_periods(node, periods))
+        return;
+    liveness_forget_goodbye(peer);
     /* Old versions vouch without probing first. Remember the teller as long as we have only such
      * guesses. */
     if (peer->presence.vouched_ms == 0 || peer->presence.guesser != NULL)
@@ -143,7 +181,7 @@ uint32_t suspicion_guesser(const struct gossip_node *node, const struct peer *pe
 bool suspicion_vouch(struct gossip_node *node, struct peer *other, uint32_t asker)
 {
     if (other->presence.missed == 0 &&
-        node->now_ms - other->presence.heard_ms < node_periods(node, FRESH_PERIODS))
+        node->now_ms - other->presence.heard_ms < FRESH_MISSES * liveness_least_patience(node))
         return true;
     if (presence_leaves_to_gateway(node, other))
         return false;
@@ -172,7 +210,8 @@ int suspicion_note_answer(struct gossip_node *node, struct peer *peer)
 
 void suspicion_renew(struct gossip_node *node, struct peer *peer)
 {
-    if (peer->state == GOSSIP_PEER_SILENT && peer->presence.verdict_ms != UINT64_MAX)
+    if (peer->state == GOSSIP_PEER_SILENT && peer->presence.verdict_ms != UINT64_MAX &&
+        !presence_has_ended(peer))
         suspicion_confirm(node, peer);
     else
         peer->presence.vouched_ms = 0;
@@ -187,6 +226,12 @@ static int judge(struct gossip_node *node, uint32_t number)
     peer->presence.verdict_ms = UINT64_MAX;
     if (peer->state != GOSSIP_PEER_SILENT)
         return GOSSIP_OK;
+    /* A node that has missed the goodbye waits for a warning of the peer's watcher. */
+    if (presence_has_ended(peer)) {
+        if (would_watch(node, peer))
+            peer_suspect(peer, SUSPICION_BEGUN);
+        return GOSSIP_OK;
+    }
     /* suspicion_time() asks the others now, and they ask the peer. */
     if (peer->presence.suspicion == SUSPICION_CONFIRMING) {
         peer->presence.verdict_ms =
@@ -206,8 +251,7 @@ static int judge(struct gossip_node *node, uint32_t number)
         suspicion_confirm(node, peer);
         return judge(node, number);
     }
-    return node_notice(node, GOSSIP_NOTICE_PEER_SILENT, number, (struct gossip_dot){0},
-                       peer_key_digits(&peer->certificate));
+    return tell_of_silence(node, peer);
 }
 
 /* Whether more than about a quarter of our peers do not answer. Then this node is probably cut off

@@ -19,6 +19,9 @@ void suspicion_begin(struct gossip_node *node, struct peer *peer);
 /* We no longer hear a peer. Asks others about it again; the notice waits for their answers. */
 void suspicion_confirm(struct gossip_node *node, struct peer *peer);
 
+/* A peer has ended with a goodbye. That needs nobody's word, so the notice comes at once. NOMEM. */
+int suspicion_note_goodbye(struct gossip_node *node, struct peer *peer);
+
 /* Call this when the neighbour that had reported on peer has lost it. Forgets earlier vouches, and
  * asks for new probes if the verdict is still open. */
 void suspicion_renew(struct gossip_node *node, struct peer *peer);

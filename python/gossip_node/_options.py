@@ -16,8 +16,10 @@ class Options(TypedDict, total=False):
     config: Path | Sequence[Path] | None
     listen: str | None
     join: str | Sequence[str] | None
+    lan: bool | None
     advertise: str | None
     period: Time
+    probe_period: Time
     fanout: Amount
     payload_max: Amount
     choice: Literal["random", "round-robin", "least-recent", "most-reliable"] | None

@@ -95,6 +95,11 @@ int node_files_open(const char *path, const char *next, struct complaint *compla
         return directory;
     if (errno != ENOENT)
         return complaint_of_errno(complaint, "cannot open the directory", path, next);
+    if (strstr(path, "://") != NULL)
+        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
+                             "%s is a URL, but --dir takes a directory; a node on another machine "
+                             "takes commands only there, as with ssh",
+                             path);
     return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                          "there is no directory %s; `gossip init --dir %s` makes one", path,
                          shell_word(path).text);
@@ -114,6 +119,13 @@ struct owner node_files_owner(const char *path)
         owner = owner_of(file);
     }
     return owner;
+}
+
+bool node_files_have_only_socket(int directory)
+{
+    return faccessat(directory, DIRECTORY_SOCKET, F_OK, 0) == 0 &&
+           faccessat(directory, DIRECTORY_KEY, F_OK, 0) < 0 &&
+           faccessat(directory, DIRECTORY_STORE, F_OK, 0) < 0;
 }
 
 int node_files_has(int directory, const char *path, const char *name, struct complaint *complaint)
@@ -154,6 +166,8 @@ int node_files_check(int directory, const char *path, struct complaint *complain
                              "%s only has a socket of --readers or --writers; name the node's own "
                              "directory",
                              path);
+    if (node_files_have_only_socket(directory))
+        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND, ONLY_SOCKET, path);
     if (!has_key && !has_store)
         return complaint_set(
             complaint, GOSSIP_ERR_NOT_FOUND,

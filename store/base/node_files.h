@@ -23,7 +23,8 @@
 #define DIRECTORY_SOCKET      "api.sock"
 #define DIRECTORY_SHARED      "api.shared"  /* Marks a directory of --readers or --writers. */
 #define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
-#define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
+#define DIRECTORY_INVITER     "inviter"     /* The addresses of the node that has admitted it. */
+#define DIRECTORY_INVITER_ID  "inviter.id"  /* The public key of that node. */
 
 /* What is wrong, where, and what to do next. It has room to name the longest path twice. */
 struct complaint {
@@ -63,5 +64,11 @@ int node_files_identity(int directory, const char *path, struct complaint *compl
  * named it: then it may also be "-", a pipe, or a file of mode 0440. */
 int node_files_cluster(const char *path, bool is_given, struct complaint *complaint,
                        struct gossip_cluster **ret_cluster);
+
+/* Whether directory has a socket, but none of the files of a node; and what to say then. */
+bool node_files_have_only_socket(int directory);
+#define ONLY_SOCKET                                                                                \
+    "%s has only the socket of a node that has ended; a node makes a new socket at each start, "   \
+    "so mount its directory, and not the file"
 
 #endif

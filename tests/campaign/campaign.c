@@ -756,6 +756,8 @@ static void judge_end(struct campaign *campaign)
         require_agreement(campaign);
         require_same_values(campaign);
     }
+    if (world_is_sound(world) && plan->is_joint && plan->options.seed % 2 == 0)
+        return_move_all(campaign);
 }
 
 static void observe(void *context, unsigned node)
@@ -972,6 +974,8 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(slow_nats, "quiet only after learning NATs");
     COUNT(left_full, "joint: nodes left full");
     COUNT(invited, "joint: guests invited");
+    COUNT(moved_all, "joint: all nodes moved at once");
+    COUNT(world.beacons, "joint: beacons");
     COUNT(expired, "joint: members expired");
     COUNT(expiries, "joint: expiries shown");
     COUNT(ready, "joint: processes got ready");

@@ -14,7 +14,7 @@
 #include "gossip/renewal.h"
 #include "tests/campaign/rogue_state.h"
 
-static void configure(struct campaign *campaign, unsigned node, bool joins)
+void operator_configure(struct campaign *campaign, unsigned node, bool joins, const char *more)
 {
     struct text lines = {0};
 
@@ -23,6 +23,7 @@ static void configure(struct campaign *campaign, unsigned node, bool joins)
         text_print(&lines, "store-max = %" PRIu64 "B\n", campaign->world->options.store_max);
     if (joins && campaign->layout.parents[node] != node)
         text_print(&lines, "join = %s\n", world_name(campaign->layout.parents[node]).text);
+    text_add(&lines, more);
     if (lines.failed)
         abort();
     world_configure(campaign->world, node, lines.data);
@@ -34,7 +35,7 @@ unsigned operator_set_up(struct campaign *campaign, unsigned node)
     const struct plan *plan = campaign->plan;
 
     if (node != UINT_MAX && plan->is_joint)
-        configure(campaign, node, true);
+        operator_configure(campaign, node, true, "");
     else if (node != UINT_MAX && plan->retention.size > 0)
         world_keep(campaign->world, node, &plan->retention, plan->prune_every_ms);
     return node;
@@ -69,7 +70,7 @@ unsigned operator_invite(struct campaign *campaign, unsigned parent, unsigned ri
         return UINT_MAX;
     }
     campaign->coverage.invited++;
-    configure(campaign, node, false);
+    operator_configure(campaign, node, false, "");
     world_start(world, node);
     return node;
 }
@@ -160,7 +161,7 @@ static bool raise_limit(struct campaign *campaign, unsigned node)
     for (unsigned i = 0; i < world->count; i++) {
         world_stop(world, i);
         if (world->nodes[i].config != NULL)
-            configure(campaign, i, strstr(world->nodes[i].config, "join =") != NULL);
+            operator_configure(campaign, i, strstr(world->nodes[i].config, "join =") != NULL, "");
     }
     for (unsigned i = 0; i < world->count; i++)
         world_start(world, i);

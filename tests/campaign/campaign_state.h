@@ -49,6 +49,9 @@ struct campaign {
  * settings, and returns it; UINT_MAX is allowed. */
 unsigned operator_set_up(struct campaign *campaign, unsigned node);
 
+/* Writes the settings of a joint plan, with or without a join to the parent, and these lines. */
+void operator_configure(struct campaign *campaign, unsigned node, bool joins, const char *more);
+
 /* Adds a node beside parent, and starts it: invited with these rights, or made with the cluster's
  * first key. Returns it, or UINT_MAX. */
 unsigned operator_invite(struct campaign *campaign, unsigned parent, unsigned rights);
@@ -81,6 +84,10 @@ bool limits_take_floor(struct campaign *campaign, unsigned node);
 /* campaign_return.c, I14: the nodes agree and are quiet. */
 bool return_is_ready(struct world *world); /* Whether all members are. */
 void return_require(struct campaign *campaign);
+
+/* Gives all members of a joint plan new addresses at once. They have only their parent's name,
+ * another address of it, or --lan, and must find it again. */
+void return_move_all(struct campaign *campaign);
 
 /* Whether a member knows that node has left. Then the node must know it too. */
 bool return_is_known_as_left(struct world *world, unsigned node);

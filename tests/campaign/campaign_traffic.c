@@ -109,8 +109,9 @@ void traffic_require_idle(struct campaign *campaign)
     bool is_learning;
     uint64_t nodes = world_members_up(world);
     /* Each node asks up to three peers every 30 s, as many again if it has not slowed down yet, and
-     * the peer that it watches every 20 s. Every question has an answer. */
-    uint64_t allowed = nodes * (IDLE_MS / 30000 * 3 * 2 + IDLE_MS / 20000) * 2;
+     * the peer that it watches in each probe period. Every question has an answer. */
+    uint64_t allowed =
+        nodes * (IDLE_MS / 30000 * 3 * 2 + IDLE_MS / plan_probe_ms(campaign->plan)) * 2;
     /* Each node also asks at least one peer every 33 s. */
     uint64_t needed = nodes > 1 ? nodes * (IDLE_MS / 33000) * 2 : 0;
 

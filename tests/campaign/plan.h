@@ -138,6 +138,9 @@ void plan_draw_joint(struct plan *plan, uint64_t seed);
 /* Limits most nodes of a joint plan that are no parents, and adds a limited rogue. */
 void plan_limited(struct plan *plan, uint64_t seed);
 
+/* The --probe-period of a plan's nodes. */
+uint64_t plan_probe_ms(const struct plan *plan);
+
 /* Adds the lines that all nodes of a joint plan have in their configuration files. */
 void plan_settings(const struct plan *plan, struct text *ret_lines);
 

@@ -378,6 +378,11 @@ void plan_draw_joint(struct plan *plan, uint64_t seed)
     plan_sort(plan);
 }
 
+uint64_t plan_probe_ms(const struct plan *plan)
+{
+    return plan->is_joint && plan->options.seed % 5 == 0 ? 5000 : 20000;
+}
+
 void plan_settings(const struct plan *plan, struct text *ret_lines)
 {
     static const char *const choices[] = {[GOSSIP_CHOOSE_RANDOM] = "random",
@@ -396,6 +401,8 @@ void plan_settings(const struct plan *plan, struct text *ret_lines)
         text_print(ret_lines, "absent-after = %" PRIu64 "ms\n", options->absent_ms);
     if (options->rate_max > 0)
         text_print(ret_lines, "rate-max = %" PRIu64 "B/s\n", options->rate_max);
+    if (plan_probe_ms(plan) < 20000)
+        text_print(ret_lines, "probe-period = %" PRIu64 "ms\n", plan_probe_ms(plan));
     if (options->restorable)
         text_add(ret_lines, "restorable = true\n");
 }

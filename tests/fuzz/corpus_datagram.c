@@ -200,6 +200,10 @@ static void write_rare_messages(const char *directory)
     for (uint8_t kind = MESSAGE_BRANCH_ASK; kind <= (uint8_t)MESSAGE_BRANCH; kind++)
         add_bytes(program, &size, MESSAGE, (const uint8_t[50]){kind, 1, [49] = 1}, 50);
     write_program(directory, "branch", program, size);
+    size = 0;
+    for (int i = 0; i < 2; i++)
+        add_bytes(program, &size, MESSAGE, (const uint8_t[]){MESSAGE_GOODBYE}, 1);
+    write_program(directory, "goodbye", program, size);
 }
 
 static void write_with_partner(const char *directory)

@@ -238,7 +238,7 @@ class CommandTest(CommandFixture):
         self.refuse_addresses(directory, "127.0.0.1:99999", [], "99999")
         self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "nowhere.invalid:0"], "port 0")
         self.refuse_addresses(directory, "[::1]:0", ["--join", "127.0.0.1:7001"], "IPv6")
-        self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "127.0.0.1"], "127.0.0.1")
+        self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "127.0.0.1:"], "127.0.0.1")
 
     def refuse_addresses(self, directory, listen, arguments, part):
         # What SQLite's files hold may change by being opened; the node itself must not have moved.

@@ -37,6 +37,14 @@ class DefaultsTest(CommandFixture):
         made = [os.stat(os.path.join(home, name)) for name in (".local", ".local/share", ".local/share/gossip")]
         self.assertEqual([(each.st_uid, each.st_gid) for each in made], [(4242, 4243)] * 2 + [(0, os.getegid())])
 
+    def test_a_home_that_the_user_may_not_write(self):
+        home = self.path("home")
+        os.mkdir(home)
+        if os.geteuid() == 0:
+            os.chown(home, 4242, 4243)  # Root makes the folders as that user.
+        os.chmod(home, 0o555)
+        self.assertRegex(self.call("init", HOME=home).err, r"home/\.local: Permission denied")
+
     def test_the_advice_to_a_new_user_works(self):
         advice = self.call("node").err.split("`")[1]
         self.check(self.call(*advice.split()[1:]), OK)

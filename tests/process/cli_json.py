@@ -45,7 +45,7 @@ RUNNING = [
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
     ("publish", "--received-by 1 x", ["dot received_by"]),
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
-                   "lacks lacks_since version progress lacks_revocation removed"]),
+                   "lacks lacks_since version progress lacks_revocation removed stopped"]),
     ("members", "", ["name key state self absent removed rights issuer expire_after_ms writes"] * 2),
     ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor used_before used"]),

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -164,6 +165,154 @@ class NetworkTest(unittest.TestCase):
         self.addresses(["10.2.0.1"])
         self.await_agreement(nodes, ["10.2.0.1"], 10)
 
+    def guest(self, name, line):
+        node = self.node(name)
+        shutil.rmtree(node.directory)
+        node.gossip("join", "--name", name, line.strip())
+        return node
+
+    @staticmethod
+    def ways(node):
+        with open(os.path.join(node.directory, "inviter"), encoding="ascii") as file:
+            return file.read().splitlines()
+
+    @staticmethod
+    def invite(node, *words):
+        """Returns the addresses of an invitation, and the warning."""
+        done = subprocess.run([GOSSIP, "invite", "--dir", node.directory, "--json", *words], text=True,
+                              capture_output=True, timeout=PATIENCE, check=True)
+        return json.loads(done.stdout)["address"], done.stderr
+
+    def test_guest_follows_the_host_name(self):
+        socket.sethostname("office")
+        self.addresses(["10.1.0.1", "10.3.0.1"])
+        self.names({"office": "10.1.0.1"})
+        office = self.node("n1")
+        office.start()
+        shop = self.guest("n2", office.gossip("invite"))
+        self.assertEqual(sorted(self.ways(shop)[:2]) + self.ways(shop)[2:],
+                         ["10.1.0.1:7001", "10.3.0.1:7001", "office:7001"])
+        shop.start("--listen", ":7002")
+        self.await_agreement([office, shop], ["10.1.0.1", "10.3.0.1"], PATIENCE)
+        self.names({})
+        self.addresses(["10.2.0.1"])
+        until(lambda: shop.lines("peer-silent"), "the office is missed")
+        self.names({"office": "10.2.0.1"})
+        self.await_agreement([office, shop], ["10.2.0.1"], PATIENCE)
+        self.assertEqual(shop.lines("join-unresolved") + shop.lines("join-unanswered"), [])
+
+        shop.gossip("stop")
+        shop.gossip("renew", "node", "--invitation", office.gossip("invite", "--address", "office").strip())
+        self.assertEqual(self.ways(shop), ["office:7001"])
+
+    def test_name_that_leads_to_loopback_is_no_way(self):
+        self.addresses(["10.1.0.1"])
+        self.names({"raspberrypi": "127.0.1.1"})
+        socket.sethostname("raspberrypi")
+        office = self.node("n1")
+        office.start()
+        shop = self.guest("n2", office.gossip("invite"))
+        self.assertEqual(self.ways(shop), ["10.1.0.1:7001", "raspberrypi:7001"])
+        office.stop()
+        with socket.socket(type=socket.SOCK_DGRAM) as here, socket.socket(type=socket.SOCK_DGRAM) as other:
+            here.bind(("127.0.1.1", 7001))
+            other.bind(("127.0.2.2", 7001))
+            with open(os.path.join(shop.directory, "inviter"), "a", encoding="ascii") as file:
+                file.write("no address\r\n127.0.2.2:7001\r\n")
+            shop.start("--listen", ":7002")
+            other.settimeout(PATIENCE)
+            for _ in range(2):  # By the second hello there, the name has had its turn.
+                other.recv(2000)
+            self.assertRaises(BlockingIOError, here.recv, 2000, socket.MSG_DONTWAIT)
+        self.assertIn('"no address", which is no address', shop.log())
+
+    def test_what_an_invitation_holds(self):
+        self.addresses(["10.1.0.1"])
+        office = self.node("n1")
+        office.start()
+        for name, more in (("office.example", ",office.example:7001"), ("localhost", ""), ("(none)", ""),
+                           ("123456789012", ""), ("a,b", ""), ("a:1", ""), ("", "")):
+            socket.sethostname(name)
+            self.assertEqual(self.invite(office), ("10.1.0.1:7001" + more, ""), name)
+        self.assertEqual(self.invite(office, "--address", "a,[::1]", "--address", "10.0.0.1:9,10.0.0.2")[0],
+                         "a:7001,[::1]:7001,10.0.0.1:9,10.0.0.2:7001")
+        office.stop()
+        self.names({"office": "127.0.1.1"})
+        office.start("--listen", "office:7001")
+        self.assertIn("no other machine can use this line", self.invite(office)[1])
+        office.stop()
+        office.start("--advertise", "office")
+        self.assertEqual(self.invite(office)[0], "office:7001")
+        other = self.node("n2", "n1")
+        other.start("--listen", ":7002", "--join", "10.1.0.1")
+        other.gossip("wait", "in-step")
+
+    def plug_in(self, address):
+        """A broadcast on this interface reaches only the sockets of this namespace."""
+        system("ip", "link", "add", "lan", "type", "veth", "peer", "name", "wall")
+        self.addCleanup(system, "ip", "link", "delete", "lan")
+        for name in "lan", "wall":
+            system("ip", "link", "set", name, "addrgenmode", "none", "up")
+        system("ip", "address", "add", address, "dev", "lan", *(["nodad"] if ":" in address else []))
+
+    def find_on_lan(self, address, shown):
+        nodes = self.trio()
+        stranger = self.node("other")
+        for number, node in enumerate([stranger, *nodes]):
+            node.start("--listen", ":%d" % (7001 + number), "--lan")
+        self.plug_in(address)
+        self.await_agreement(nodes, [shown], PATIENCE)
+        self.assertEqual(stranger.peers(), [])
+        self.assertEqual(set(json.loads(stranger.gossip("status", "--json"))["datagrams"].values()), {0})
+
+    def test_lan_over_ipv4(self):
+        self.find_on_lan("192.168.1.10/24", "192.168.1.10")
+
+    def test_lan_over_ipv6(self):
+        if not os.path.exists("/proc/net/if_inet6"):
+            self.skipTest("this system has no IPv6")
+        self.find_on_lan("fe80::10/64", "[fe80::10%lan]")
+
+    def test_lan_says_what_is_wrong(self):
+        node = self.node("n1")
+        node.gossip("node", "--listen", "127.0.0.1:7001", "--lan", codes=(78,))
+        with socket.socket(type=socket.SOCK_DGRAM) as taken:
+            taken.bind(("", 17001))
+            node.gossip("node", "--lan", codes=(78,))
+        self.plug_in("192.168.1.10/24")
+        self.rules("chain f { type filter hook output priority 0; udp dport 17001 drop; }")
+        node.start("--lan")
+        until(lambda: node.lines("lan-failed"), "the log tells")
+
+    def test_goodbye(self):
+        one, two = self.node("n1"), self.node("n2", "n1")
+        one.start("--listen", "127.0.0.1:7001", "--period", "200ms")
+        two.start("--listen", "127.0.0.1:7002", "--join", "127.0.0.1:7001")
+        self.await_agreement([one, two], ["127.0.0.1"], PATIENCE)
+        two.gossip("stop")
+        until(lambda: one.lines("peer-stopped"), "the log tells")
+        self.assertEqual([(peer["state"], peer["stopped"]) for peer in one.peers()], [("silent", True)])
+        self.assertRegex(one.gossip("peers"), r"(?s)n2 .* unheard .*\nn2 has stopped\n")
+        self.assertEqual(one.lines("peer-silent"), [])
+        two.stop()
+        two.start("--listen", "127.0.0.1:7002")
+        self.await_agreement([one, two], ["127.0.0.1"], PATIENCE)
+        two.stop()
+        until(lambda: "--join, or use --lan" in one.gossip("status", codes=(0, 1)), "the warning")
+        self.assertEqual([(peer["state"], peer["stopped"]) for peer in one.peers()], [("silent", False)])
+
+    def test_dir_that_is_none(self):
+        mounted = os.path.join(self.place, "mounted")
+        os.mkdir(mounted)
+        with socket.socket(socket.AF_UNIX) as old:
+            old.bind(mounted + "/api.sock")
+        for verb in ["status"], ["put", "k", "v"], ["get", "k"]:
+            for path, advice in (mounted, "mount its directory"), ("http://127.0.0.1:9", "takes a directory"):
+                said = subprocess.run([GOSSIP, *verb, "--dir", path], text=True, capture_output=True,
+                                      timeout=PATIENCE, check=False).stderr
+                self.assertIn(advice, said)
+                self.assertNotIn("gossip init", said)
+
     def test_join_answers_and_falls_silent(self):
         one, two = self.node("n1"), self.node("n2", "n1")
         one.start("--listen", "127.0.0.1:7001", "--period", "300")
@@ -247,7 +396,7 @@ class NetworkTest(unittest.TestCase):
         until(lambda: two.lines("join-unresolved"), "a warning")
         self.assertIn("join=nobody.svc:7001", two.lines("join-unresolved")[0])
         two.stop()
-        for never in ("127.0.0.300:1", "name", "name:0", "a..b:1", "[fe80::1]:1"):
+        for never in ("127.0.0.300:1", "name:", "name:0", "a..b:1", "[fe80::1]:1"):
             two.gossip("node", "--listen", "127.0.0.1:7002", "--join", never, codes=(78,))
 
     def test_name_lists_only_this_node(self):
@@ -455,7 +604,7 @@ class NetworkTest(unittest.TestCase):
 
 def run_inside():
     """Starts this script anew, in namespaces of its own."""
-    words = ["unshare", "--map-root-user", "--mount", "--net"]
+    words = ["unshare", "--map-root-user", "--mount", "--net", "--uts"]
     if not shutil.which("ip") or not shutil.which("unshare") or \
             subprocess.run([*words, "true"], stderr=subprocess.DEVNULL, check=False).returncode:
         print("skipped: this system does not let us make namespaces, or lacks unshare or ip")

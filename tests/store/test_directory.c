@@ -380,12 +380,45 @@ static void test_invited_node_joins_its_inviter(void **state)
     is_refused("b", OPTIONS(.listen = ANY_PORT), GOSSIP_ERR_INVALID, "nonsense");
 }
 
+/* Nobody answers at the address that admitted it. */
+static void test_invited_node_tries_other_ways(void **state)
+{
+    struct gossip_directory *inviter = opened("a", OPTIONS(.listen = ANY_PORT));
+    struct gossip_transport *transport = gossip_directory_transport(inviter);
+    struct gossip_peer peer = {0};
+    struct gossip_directory *guest;
+    struct gossip_address address;
+    char command[128];
+
+    (void)state;
+    transport->ops->address(transport, &address);
+    snprintf(command, sizeof(command),
+             "printf '127.0.0.1:9\\nnonsense\\n127.0.0.1:%u\\n' >b/inviter", address.port);
+    shell(command);
+    guest = opened("b", OPTIONS(.listen = ANY_PORT));
+    assert_int_equal(gossip_join_count(gossip_directory_node(guest)), 1);
+    for (int turns = 0; peer.state != GOSSIP_PEER_ALIVE; turns++) {
+        struct gossip *nodes[] = {gossip_directory_node(guest), gossip_directory_node(inviter)};
+
+        assert_true(turns < 1000);
+        poll((struct pollfd[]){{gossip_poll_fd(nodes[0]), POLLIN, 0},
+                               {gossip_poll_fd(nodes[1]), POLLIN, 0}},
+             2, gossip_timeout_ms(nodes[0]));
+        assert_int_equal(gossip_run(nodes[0]), GOSSIP_OK);
+        assert_int_equal(gossip_run(nodes[1]), GOSSIP_OK);
+        (void)gossip_peer(nodes[0], 0, &peer);
+    }
+    gossip_directory_close(guest);
+    gossip_directory_close(inviter);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         IN_PLACE(test_command_reads_what_a_program_wrote),
         IN_PLACE(test_nodes_join),
         IN_PLACE(test_invited_node_joins_its_inviter),
+        IN_PLACE(test_invited_node_tries_other_ways),
         IN_PLACE(test_observer_keeps_its_clock),
         IN_PLACE(test_node_and_observer_take_turns),
         IN_PLACE(test_one_user_at_a_time),

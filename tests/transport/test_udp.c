@@ -301,6 +301,31 @@ static void test_resolve(void **state)
     assert_memory_equal(&found[0], &expected, sizeof(expected));
 }
 
+/* As musl behind a router that answers only for IPv4. */
+static int look_up_only_ipv4(const char *name, const char *service, const struct addrinfo *hints,
+                             struct addrinfo **ret_answers)
+{
+    struct addrinfo usual = *hints;
+
+    usual.ai_family = AF_UNSPEC;
+    return hints->ai_family == AF_INET ? fake_look_up(name, service, &usual, ret_answers)
+                                       : EAI_AGAIN;
+}
+
+static void test_only_ipv4_is_answered(void **state)
+{
+    static const char *const answers[] = {"192.0.2.1:1", NULL};
+    struct transport_system system = with_fake_resolver(0, answers);
+    struct gossip_address found[2];
+
+    (void)state;
+    system.look_up = look_up_only_ipv4;
+    system.fails_for_one_family = true;
+    assert_int_equal(udp_resolve(&system, "office:7001", found, 2, NULL, 0), 1);
+    assert_memory_equal(found[0].ip, parse(answers[0]).ip, 16);
+    assert_int_equal(resolver_held, 0);
+}
+
 /* A name that stands for this machine and others: it listens where it can. */
 static void test_listen_on_a_name(void **state)
 {
@@ -543,6 +568,7 @@ int main(void)
         cmocka_unit_test(test_both_families),
         cmocka_unit_test(test_resolver_failures),
         cmocka_unit_test(test_resolve),
+        cmocka_unit_test(test_only_ipv4_is_answered),
         cmocka_unit_test(test_listen_on_a_name),
         cmocka_unit_test(test_localhost),
         cmocka_unit_test(test_sizes),

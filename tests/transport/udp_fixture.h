@@ -139,6 +139,7 @@ static inline struct transport_system with_fake_resolver(int result, const char 
     struct transport_system system = transport_system;
 
     system.look_up = fake_look_up;
+    system.fails_for_one_family = false;
     system.free_answers = fake_free_answers;
     resolver_result = result;
     resolver_answers = answers;

@@ -44,6 +44,7 @@ struct api_options {
     uint32_t payload_max;
     const struct join_list *joins; /* The nodes to join; may be NULL. */
     struct inviter *inviter;       /* NULL: requests about invitations are refused. */
+    const char *listen;            /* As the user wrote it; or NULL. */
     const char *advertise;         /* The address for invitations; NULL: those of transport. */
     /* A transport made by faults_open(). NULL: requests for faults are refused. */
     struct gossip_transport *faults;

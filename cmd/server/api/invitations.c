@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <unistd.h>
 
 #include "cmd/answers/members.h"
 #include "cmd/args/rights.h"
@@ -159,9 +161,35 @@ void api_handle_revoke(struct api *api, const struct subject *subject,
         answer_list(invitation, 1, request->plain, response);
 }
 
+/* The name may still lead here when the addresses have changed. It is left out if it does not fit,
+ * or is no name that a guest would accept. */
+static void add_host_name(uint16_t port, struct invite_line *line)
+{
+    char name[ADDRESS_NAME_MAX + 1] = "";
+    char text[sizeof(name) + sizeof(":65535")];
+
+    if (gethostname(name, sizeof(name) - 1) < 0 || strncasecmp(name, "localhost", 9) == 0)
+        return;
+    snprintf(text, sizeof(text), "%s:%u", name, (unsigned)port);
+    if (address_is_name(text))
+        (void)invite_add_addresses(line->addresses, text);
+}
+
+/* Whoever listens on 127.0.0.1 or localhost knows that it is loopback. But Debian also gives the
+ * machine's own name such an address. */
+static bool is_loopback_by_surprise(const struct gossip_address *bound, const char *listen)
+{
+    struct address_parts parts;
+    const char *reason;
+
+    return address_is_loopback(bound) && listen &&
+           address_parse(listen, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
+           strcasecmp(parts.name, "localhost") != 0;
+}
+
 /* A node that listens on all addresses names those that other machines can reach. */
-static void find_addresses(struct gossip_transport *transport, struct invite_line *line,
-                           struct text *ret_notice)
+static void find_addresses(struct gossip_transport *transport, const char *listen,
+                           struct invite_line *line, struct text *ret_notice)
 {
     struct gossip_address addresses[OWN_ADDRESSES_MAX];
     struct gossip_address bound;
@@ -178,6 +206,12 @@ static void find_addresses(struct gossip_transport *transport, struct invite_lin
             "no other machine can use this line: this one has no address that reaches beyond a "
             "link; over a cable, add --address '[fe80::...%IF]:PORT' with this machine's address "
             "and the interface of the other machine");
+    gossip_address_to_text(&bound, text);
+    if (is_loopback_by_surprise(&bound, listen))
+        text_print(ret_notice,
+                   "no other machine can use this line: the node listens only on %s, which is "
+                   "loopback; start it with --listen :%u",
+                   text, (unsigned)bound.port);
     for (size_t i = 0; i < count; i++) {
         bool is_first_ipv6 =
             i > 0 && address_is_ipv4(&addresses[i - 1]) && !address_is_ipv4(&addresses[i]);
@@ -193,15 +227,17 @@ static void find_addresses(struct gossip_transport *transport, struct invite_lin
                            : "name others with --address; the invitation leaves out",
                        text);
     }
+    if (!address_is_loopback(&addresses[0]) && !address_is_link_local(&addresses[0]))
+        add_host_name(bound.port, line);
 }
 
 /* Returns false if it has answered with an error. */
 static bool read_terms(const struct api_request *request, struct invitation *invitation,
-                       struct api_response *response)
+                       struct invite_line *line, struct api_response *response)
 {
     const char *rights = api_argument(request, "rights");
     const char *addresses = api_argument(request, "address");
-    const char *fault = addresses ? invite_check_addresses(addresses) : NULL;
+    const char *fault = addresses ? invite_add_addresses(line->addresses, addresses) : NULL;
 
     if (fault)
         api_answer_error(response, 400, EXIT_USAGE, "the address does not fit", fault);
@@ -310,7 +346,7 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     struct gossip_cluster *cluster = NULL;
     int error;
 
-    if (!book || !read_terms(request, &invitation, response) ||
+    if (!book || !read_terms(request, &invitation, &line, response) ||
         !read_limit(subject, request, &invitation, response) ||
         !api_read_cluster(request, &cluster, response))
         return;
@@ -331,12 +367,12 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     memcpy(line.cluster, gossip_identity_cluster(subject->identity), sizeof(line.cluster));
     memcpy(line.inviter, gossip_identity_key(subject->identity), sizeof(line.inviter));
     memcpy(line.secret, invitation.secret, sizeof(line.secret));
-    if (addresses || api->options.advertise)
-        snprintf(line.addresses, sizeof(line.addresses), "%s",
-                 addresses ? addresses : api->options.advertise);
-    else
-        find_addresses(subject->transport, &line, &response->notice);
-    if (addresses && address_from_text(addresses, &named) == GOSSIP_OK && address_is_any(&named))
+    if (!addresses && api->options.advertise)
+        snprintf(line.addresses, sizeof(line.addresses), "%s", api->options.advertise);
+    else if (!addresses)
+        find_addresses(subject->transport, api->options.listen, &line, &response->notice);
+    if (addresses && address_from_text(line.addresses, &named) == GOSSIP_OK &&
+        address_is_any(&named))
         text_add(&response->notice,
                  "no other machine can use this line: --address names no machine");
     if (rights_expiry_ms(invitation.rights) != 0 &&

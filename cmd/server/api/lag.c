@@ -7,6 +7,7 @@
 
 #include "cmd/answers/health.h"
 #include "gossip/format/frame.h"
+#include "gossip/library/host.h"
 
 enum {
     /* One update reads the newest event of at most so many authors. The next one goes on. */
@@ -243,6 +244,8 @@ static void explain_peer(const struct lag_update *update, size_t index,
             "does not answer; others heard it lately");
     else if (member->is_absent)
         say(lag, LAG_BAD, "absent", "is long away; nothing is kept for it");
+    else if (host_has_stopped(update->subject->gossip, index))
+        say(lag, LAG_BAD, "silent", "does not answer: it has stopped");
     else if (state == REACH_SILENT)
         say(lag, LAG_BAD, "silent", "does not answer: it is down or cut off");
     else

@@ -99,6 +99,12 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
     if (alive == 0) {
         text_print(ret_text, "not %s: no other node answers",
                    wait->condition == &caught_up ? "caught up" : "in step");
+        for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+            if (host_has_stopped(subject->gossip, i)) {
+                text_print(ret_text, ", and %s has stopped", peer.name);
+                break;
+            }
+        }
         return;
     }
     if (missing == 0) {

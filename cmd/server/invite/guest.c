@@ -9,7 +9,10 @@
 
 #include "cmd/base/now.h"
 #include "cmd/base/resolver.h"
+#include "gossip/base/hex.h"
+#include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
+#include "transport/address.h"
 
 enum { TARGETS_MAX = 16, AGAIN_MS = 500, EXPLANATION_SIZE = 1024 };
 
@@ -24,19 +27,24 @@ struct visit {
     struct resolver *resolver;
     size_t looking;              /* Addresses that the resolver has not answered yet. */
     struct resolver_answer last; /* Its last answer. */
-    bool is_key_unused;          /* No inviter can have admitted it. */
+    bool has_asked_names;
+    bool is_key_unused; /* No inviter can have admitted it. */
 };
 
-/* A silent name server must not keep us from the other addresses. */
-static int look_up(struct visit *visit)
+/* Looks up the names of the invitation, or its other addresses. A silent name server must not keep
+ * us from those. */
+static int look_up(struct visit *visit, bool wants_names)
 {
     const char *all = visit->guest->line.addresses;
-    int error = resolver_open(&visit->resolver);
+    int error = visit->resolver ? GOSSIP_OK : resolver_open(&visit->resolver);
 
+    visit->has_asked_names = wants_names;
     for (const char *at = all; *at && error >= 0; at += strcspn(at, ","), at += *at == ',') {
         char text[INVITE_ADDRESSES_SIZE];
 
         snprintf(text, sizeof(text), "%.*s", (int)strcspn(at, ","), at);
+        if (address_is_name(text) != wants_names)
+            continue;
         error = resolver_ask(visit->resolver, (size_t)(at - all), text);
         visit->looking++;
     }
@@ -192,18 +200,28 @@ static int complain_of_refusal(const struct guest *guest, enum invite_outcome ou
     return outcome <= INVITE_REVOKED ? GOSSIP_ERR_PERMISSION : GOSSIP_ERR_EXISTS;
 }
 
+/* The address that answers becomes a join. The host name in a plain invitation is only a guess, so
+ * names get their turn after the addresses in digits have had one. */
 static int ask_again_and_again(struct visit *visit)
 {
     const struct guest *guest = visit->guest;
     uint64_t end_ms = now_ms() + guest->timeout_ms;
+    uint64_t pause_ms = least(AGAIN_MS, (guest->timeout_ms + 1) / 2);
     enum invite_outcome outcome;
 
-    for (uint64_t now = now_ms(); now < end_ms && visit->looking + visit->count > 0;
+    for (uint64_t now = now_ms();
+         now < end_ms && (visit->looking + visit->count > 0 || !visit->has_asked_names);
          now = now_ms()) {
+        int error = GOSSIP_OK;
+
         if (visit->count > 0)
             visit->transport->ops->send(visit->transport, visit->datagrams, visit->count);
-        if (hear(visit, now + AGAIN_MS < end_ms ? now + AGAIN_MS : end_ms, &outcome))
+        if (hear(visit, now + pause_ms < end_ms ? now + pause_ms : end_ms, &outcome))
             return outcome == INVITE_ADMITTED ? GOSSIP_OK : complain_of_refusal(guest, outcome);
+        if (!visit->has_asked_names)
+            error = look_up(visit, true);
+        if (error < 0)
+            return error;
     }
     if (visit->looking + visit->count == 0) {
         complain("%s: the invitation's address: %s", guest->verb, visit->last.explanation);
@@ -226,14 +244,25 @@ void guest_forget_key(const struct directory *directory)
 
 int guest_save_inviter(const struct guest *guest)
 {
-    struct text line = {0};
+    const char *all = guest->line.addresses;
+    char key[2 * GOSSIP_KEY_SIZE + 1];
+    struct text lines = {0};
     bool is_written;
 
-    text_print(&line, "%s\n", guest->answered);
+    hex_write(guest->line.inviter, GOSSIP_KEY_SIZE, key);
+    key[sizeof(key) - 1] = '\n';
+    text_print(&lines, "%s\n", guest->answered);
+    for (const char *at = all; *at; at += strcspn(at, ","), at += *at == ',') {
+        size_t size = strcspn(at, ",");
+
+        if (size != strlen(guest->answered) || memcmp(at, guest->answered, size) != 0)
+            text_print(&lines, "%.*s\n", (int)size, at);
+    }
     errno = ENOMEM;
-    is_written = !line.failed &&
-                 directory_replace(guest->directory, DIRECTORY_INVITER, line.data, line.size);
-    text_clear(&line);
+    is_written = !lines.failed &&
+                 directory_replace(guest->directory, DIRECTORY_INVITER_ID, key, sizeof(key)) &&
+                 directory_replace(guest->directory, DIRECTORY_INVITER, lines.data, lines.size);
+    text_clear(&lines);
     return is_written ? GOSSIP_OK
                       : complain_of_errno("cannot write to", guest->directory->path,
                                           "check the disk and try again");
@@ -266,7 +295,7 @@ static int ask_for_name(struct guest *guest, struct gossip_identity **ret_identi
         complain("%s: %s", guest->verb, explanation);
         return error;
     }
-    error = look_up(&visit);
+    error = look_up(&visit, false);
     if (error == GOSSIP_OK)
         error = make_request(&visit);
     if (error == GOSSIP_OK)

@@ -31,8 +31,9 @@ struct guest {
 int guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
 void guest_forget_key(const struct directory *directory);
 
-/* Save the address at which the inviter has answered; and an identity in place of the node's own,
- * after which the next key is forgotten. Both print an error: for the second it begins with what.
+/* Save the inviter's key and addresses (store/inviter_file.h); and an identity in place of the
+ * node's own, after which the next key is forgotten. Both print an error: for the second it begins
+ * with what.
  */
 int guest_save_inviter(const struct guest *guest);
 int guest_replace_key(const struct directory *directory, const struct gossip_identity *identity,

@@ -19,14 +19,12 @@ enum {
     BYTES_MAX = FIXED_SIZE + INVITE_ADDRESSES_SIZE - 1 + CHECK_SIZE,
 };
 
-const char *invite_check_addresses(const char *addresses)
+static const char *check_addresses(const char *addresses)
 {
     char one[INVITE_ADDRESSES_SIZE];
     struct address_parts parts;
     const char *reason;
 
-    if (strlen(addresses) >= sizeof(one))
-        return "the addresses are too long";
     for (const char *at = addresses;; at++) {
         size_t size = strcspn(at, ",");
 
@@ -39,6 +37,30 @@ const char *invite_check_addresses(const char *addresses)
         if (*at == '\0')
             return NULL;
     }
+}
+
+const char *invite_add_addresses(char addresses[INVITE_ADDRESSES_SIZE], const char *more)
+{
+    char all[INVITE_ADDRESSES_SIZE];
+    size_t size = (size_t)snprintf(all, sizeof(all), "%s", addresses);
+    const char *fault;
+
+    for (const char *at = more;; at++) {
+        size_t length = strcspn(at, ",");
+
+        size += (size_t)snprintf(all + size, sizeof(all) - size, "%s%.*s%s",
+                                 size > 0 || at > more ? "," : "", (int)length, at,
+                                 address_missing_port(at, length));
+        if (size >= sizeof(all))
+            return "the addresses are too long";
+        at += length;
+        if (*at == '\0')
+            break;
+    }
+    fault = check_addresses(all);
+    if (!fault)
+        memcpy(addresses, all, size + 1);
+    return fault;
 }
 
 static void check_of(const uint8_t *bytes, size_t size, uint8_t ret_hash[GOSSIP_HASH_SIZE])
@@ -120,7 +142,7 @@ const char *invite_line_read(const char *text, size_t size, struct invite_line *
     memcpy(line.inviter, bytes + sizeof(line.cluster), sizeof(line.inviter));
     memcpy(line.secret, bytes + sizeof(line.cluster) + sizeof(line.inviter), sizeof(line.secret));
     memcpy(line.addresses, bytes + FIXED_SIZE, size - FIXED_SIZE);
-    if (memcmp(check, bytes + size, CHECK_SIZE) != 0 || invite_check_addresses(line.addresses) ||
+    if (memcmp(check, bytes + size, CHECK_SIZE) != 0 || check_addresses(line.addresses) ||
         !gossip_crypto_sodium()->key_valid(line.inviter))
         return altered;
     *ret_line = line;

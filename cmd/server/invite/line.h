@@ -23,8 +23,9 @@ struct invite_line {
     bool is_limited; /* It then begins otherwise, so that versions before 0.4.0 waste no use. */
 };
 
-/* Why addresses cannot stand in an invitation; NULL: they can. */
-const char *invite_check_addresses(const char *addresses);
+/* Appends more, which may have commas, and spells out the ports. Returns NULL; or why these cannot
+ * stand in an invitation, and then changes nothing. */
+const char *invite_add_addresses(char addresses[INVITE_ADDRESSES_SIZE], const char *more);
 
 void invite_line_write(const struct invite_line *line, struct text *ret_text);
 

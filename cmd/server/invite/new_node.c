@@ -125,9 +125,10 @@ static int write_keys(const struct new_node *node)
 static void unmake(const struct directory *directory, bool made_directory)
 {
     static const char *const names[] = {
-        DIRECTORY_KEY,           DIRECTORY_CLUSTER,         DIRECTORY_INVITER,
-        DIRECTORY_STORE,         DIRECTORY_STORE "-wal",    DIRECTORY_STORE "-shm",
-        DIRECTORY_STORE ".side", DIRECTORY_STORE ".marker", DIRECTORY_STORE ".lock",
+        DIRECTORY_KEY,           DIRECTORY_CLUSTER,       DIRECTORY_INVITER,
+        DIRECTORY_INVITER_ID,    DIRECTORY_STORE,         DIRECTORY_STORE "-wal",
+        DIRECTORY_STORE "-shm",  DIRECTORY_STORE ".side", DIRECTORY_STORE ".marker",
+        DIRECTORY_STORE ".lock",
     };
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "cmd/base/now.h"
+#include "cmd/server/node/ways.h"
+#include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
 #include "transport/address.h"
 
@@ -53,6 +55,8 @@ struct joins {
     struct gossip_address *addresses; /* Of all items. */
     size_t address_count;
     struct surroundings *around;
+    struct way_finder *ways; /* NULL: the node was not invited. */
+    uint64_t ways_ms;
     uint64_t moved_ms;
     bool has_moved;
     bool is_founder;
@@ -122,8 +126,13 @@ static void take_answers(struct joins *joins, struct log *log)
     struct resolver_answer answer;
 
     while (joins->around->take(joins->around, &answer)) {
-        struct join *join = &joins->items[answer.number];
+        struct join *join;
 
+        if (answer.number >= joins->count) {
+            way_finder_take(joins->ways, &answer);
+            continue;
+        }
+        join = &joins->items[answer.number];
         join->is_asked = false;
         join->found_ms = now(joins);
         join->due_ms = now(joins) + join->interval_ms;
@@ -272,6 +281,8 @@ static void note_move(struct joins *joins)
 {
     if (!joins->around->has_moved(joins->around))
         return;
+    if (joins->ways)
+        way_finder_note_move(joins->ways);
     joins->has_moved = true;
     joins->moved_ms = now(joins);
     joins->is_changed = true; /* Say hello to all addresses, so that peers learn our new one. */
@@ -290,6 +301,8 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
         note_move(joins);
         take_answers(joins, log);
     }
+    if (joins->ways)
+        joins->ways_ms = way_finder_run(joins->ways, gossip, transport);
     joins->is_unchecked = true;
     if (joins->is_changed) {
         error = gossip_joins_set(gossip, joins->addresses, joins->address_count);
@@ -319,23 +332,14 @@ int joins_timeout_ms(const struct joins *joins)
         if (!join->is_told && join->count > 0 && join->alone_ms + ALONE_MS < due)
             due = join->alone_ms + ALONE_MS;
     }
-    if (joins->count == 0)
-        return joins->is_changed ? CHECK_MS : -1;
-    if (joins->is_unchecked || (due != UINT64_MAX && due < joins->check_ms))
+    if (joins->count == 0 && joins->is_changed)
+        return CHECK_MS;
+    if (joins->count > 0 && (joins->is_unchecked || due < joins->check_ms))
         due = joins->check_ms;
-    return timeout_of(joins->around->time, due);
+    return timeout_of(joins->around->time, joins->ways ? least(due, joins->ways_ms) : due);
 }
 
 /* ---- Opening. ---- */
-
-static bool is_name(const char *text)
-{
-    struct address_parts parts;
-    const char *reason;
-
-    return address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
-           parts.port != 0;
-}
 
 static int read_text(struct joins *joins, const char *text)
 {
@@ -345,7 +349,7 @@ static int read_text(struct joins *joins, const char *text)
 
     *join = (struct join){.text = text, .interval_ms = LOOKUP_MS, .alone_ms = now(joins)};
     joins->count++;
-    if (is_name(text)) {
+    if (address_is_name(text)) {
         join->is_name = true;
         return GOSSIP_OK;
     }
@@ -396,6 +400,26 @@ static bool get_join(const struct join_list *list, const struct gossip *gossip, 
     return true;
 }
 
+int joins_add_ways(struct joins *joins, const struct inviter_file *file)
+{
+    if (file->count == 0)
+        return GOSSIP_OK;
+    for (size_t i = 1; i < file->count; i++) {
+        struct address_parts parts;
+        const char *reason;
+
+        if (address_parse(file->ways[i], &parts, &reason) < 0)
+            complain("the file " DIRECTORY_INVITER " has \"%.100s\", which is no address: %s; the "
+                     "node goes on without it",
+                     file->ways[i], reason);
+    }
+    joins->ways = way_finder_create(file, joins->around, joins->count);
+    if (joins->ways)
+        return GOSSIP_OK;
+    complain("no memory for the nodes to join; free some and try again");
+    return GOSSIP_ERR_NOMEM;
+}
+
 void joins_note_founder(struct joins *joins)
 {
     joins->is_founder = true;
@@ -434,6 +458,7 @@ void joins_close(struct joins *joins)
 {
     if (!joins)
         return;
+    free(joins->ways);
     free(joins->addresses);
     free(joins->items);
     free(joins);
@@ -445,12 +470,24 @@ const struct gossip_address *joins_addresses(const struct joins *joins, size_t *
     return joins->addresses;
 }
 
-bool joins_have_names(const struct joins *joins)
+int joins_check_families(const struct joins *joins, struct gossip_transport *transport,
+                         const char *listen)
 {
-    for (size_t i = 0; i < joins->count; i++)
-        if (joins->items[i].is_name)
-            return true;
-    return false;
+    static const uint8_t everywhere[16];
+
+    for (size_t i = 0; i < joins->count; i++) {
+        const struct join *join = &joins->items[i];
+
+        if (join->is_name || !is_out_of_family(join, transport) ||
+            memcmp(join->addresses[0].ip, everywhere, sizeof(everywhere)) == 0)
+            return GOSSIP_OK;
+    }
+    if (joins->count == 0)
+        return GOSSIP_OK;
+    complain("--listen %s and --join %s: one is IPv4 and the other IPv6; listen on :PORT for both, "
+             "or join an address of the same kind",
+             listen, joins->items[0].text);
+    return GOSSIP_ERR_INVALID;
 }
 
 size_t joins_awaited(const struct joins *joins)

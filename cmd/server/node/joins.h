@@ -12,6 +12,7 @@
 #include "cmd/server/node/surroundings.h"
 #include "gossip/gossip.h"
 #include "gossip/transport.h"
+#include "store/inviter_file.h"
 
 struct joins;
 
@@ -21,14 +22,22 @@ int joins_open(const char *const *texts, size_t count, struct surroundings *arou
                struct joins **ret_joins);
 void joins_close(struct joins *joins); /* NULL is allowed. */
 
+/* Also looks after the ways to the inviter (ways.h). file is lent like around. Prints NOMEM. */
+int joins_add_ways(struct joins *joins, const struct inviter_file *file);
+
 /* This node has started a cluster of its own. That changes the advice if nobody answers. */
 void joins_note_founder(struct joins *joins);
 
 /* All addresses known so far. Valid until joins_run(). */
 const struct gossip_address *joins_addresses(const struct joins *joins, size_t *ret_count);
 
-/* Whether any join is a name, and how many joins have no address yet. */
-bool joins_have_names(const struct joins *joins);
+/* A socket for IPv6 alone cannot reach IPv4 addresses, and the reverse. Prints an error if that
+ * rules out all joins: INVALID. A name is allowed, since it may get an address of the other kind.
+ */
+int joins_check_families(const struct joins *joins, struct gossip_transport *transport,
+                         const char *listen);
+
+/* How many joins have no address yet. */
 size_t joins_awaited(const struct joins *joins);
 
 /* The longest time to wait before joins_run(); -1: no limit. */

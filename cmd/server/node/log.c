@@ -517,3 +517,15 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
     }
     log_end(log);
 }
+
+void log_stop_of_peer(struct log *log, const struct gossip_notice *notice)
+{
+    char key[17];
+
+    snprintf(key, sizeof(key), "%016" PRIx64, notice->number);
+    log_begin(log, MESSAGE_PEER_STOPPED);
+    log_add(log, FIELD_NODE, notice->name);
+    log_add_address(log, FIELD_ADDRESS, &notice->address);
+    log_add(log, FIELD_KEY, key);
+    log_end(log);
+}

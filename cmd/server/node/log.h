@@ -39,6 +39,9 @@ void log_end(struct log *log);
 void log_notice(struct log *log, const struct gossip_notice *notice, const char *author,
                 const char *text);
 
+/* In place of that, for the notice that a peer is silent if it has said goodbye. */
+void log_stop_of_peer(struct log *log, const struct gossip_notice *notice);
+
 /* Writes waiting lines and reports lost ones. Call this now and then. */
 void log_settle(struct log *log);
 

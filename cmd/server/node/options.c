@@ -233,6 +233,34 @@ static bool check_options(struct command_line *line, struct node_options *option
     return !line->ended;
 }
 
+/* Gives the addresses of other nodes their usual port. A program has no defaults: defaults.h. */
+static int spell_ports(struct node_options *options)
+{
+    const char **texts[JOINS_MAX + 1];
+    size_t count = 0;
+    size_t size = 1;
+    char *next;
+
+    for (size_t i = 0; i < options->join_count; i++)
+        texts[count++] = &options->joins[i];
+    if (options->advertise)
+        texts[count++] = &options->advertise;
+    for (size_t i = 0; i < count; i++)
+        size += strlen(*texts[i]) + sizeof(ADDRESS_USUAL_PORT);
+    next = options->settings.completed = malloc(size);
+    if (!next) {
+        complain("no memory for the options; free some and try again");
+        return GOSSIP_ERR_NOMEM;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const char *text = *texts[i];
+
+        *texts[i] = next;
+        next = stpcpy(stpcpy(next, text), address_missing_port(text, strlen(text))) + 1;
+    }
+    return GOSSIP_OK;
+}
+
 static int finish(struct command_line *line, struct node_options *options, int error)
 {
     if (error < 0 || !check_options(line, options))
@@ -241,7 +269,7 @@ static int finish(struct command_line *line, struct node_options *options, int e
     options->is_check = line->given >> ROW_CHECK & 1;
     options->node.retention = amount_has_rule(&options->keep) ? &options->keep : NULL;
     options->node.flags = GOSSIP_ASK_VERSIONS | options->restorable;
-    return GOSSIP_OK;
+    return line->is_of_program ? GOSSIP_OK : spell_ports(options);
 }
 
 int node_options_read(struct command_line *line, struct node_options *ret_options)
@@ -299,18 +327,30 @@ const struct command_option node_option_table[] = {
      .repeats = true,
      .read = read_joins,
      .value = "ADDR:PORT",
-     .text = "a node to contact, by address or name; may be repeated"},
+     .text = "a node to contact, by address or name; the port is 7001 if you leave it out; may be "
+             "repeated"},
+    {.name = "lan",
+     OPTION_FLAG(struct node_options, is_lan),
+     .since = 6,
+     .text = "find the members on the local network that have this option too, by broadcasts to "
+             "UDP port 17001"},
     {.name = "advertise",
      OPTION_TEXT(struct node_options, advertise),
      .since = 3,
      .value = "ADDR:PORT",
      .text = "where others reach this node, if some see it at another address, as behind a "
-             "published port"},
+             "published port; the port is 7001 if you leave it out"},
     {.name = "period",
      OPTION_AMOUNT(struct node_options, node.period_ms, MEASURE_TIME, 1, PERIOD_MIN_MS,
                    PERIOD_LAST_MS),
      .value = "TIME",
      .text = "between exchanges, 10ms to 1min; a number alone is milliseconds (1s)"},
+    {.name = "probe-period",
+     OPTION_AMOUNT(struct node_options, node.probe_ms, MEASURE_TIME, 0, PROBE_MIN_MS, PROBE_MAX_MS),
+     .since = 6,
+     .value = "TIME",
+     .text = "probe an idle node at least this often, 200ms to 1min; less than 20s finds a dead "
+             "node sooner, and costs traffic; use the same at all nodes (20s)"},
     {.name = "fanout",
      OPTION_AMOUNT(struct node_options, node.fanout, MEASURE_COUNT, 1, 1, GOSSIP_FANOUT_MAX),
      .value = "N",

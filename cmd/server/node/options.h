@@ -21,6 +21,7 @@ struct node_options {
     const char *listen;
     const char *joins[JOINS_MAX];
     size_t join_count;
+    bool is_lan;
     struct gossip_retention keep;
     uint64_t store_percent; /* Of the volume; the server makes node.store_max of it. 0: none. */
     const char *advertise;  /* NULL: none. */

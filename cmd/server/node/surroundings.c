@@ -50,7 +50,8 @@ int surroundings_open(struct surroundings **ret_around)
     if (machine) {
         *ret_around = &machine->base;
         machine->base = (struct surroundings){
-            gossip_system_time(), epoll_create1(EPOLL_CLOEXEC), ask, take, await, has_moved};
+            gossip_system_time(), epoll_create1(EPOLL_CLOEXEC), ask, take, await, has_moved,
+            own_addresses_of};
         own_addresses_open(&machine->own);
         error = machine->base.poll_fd < 0 ? GOSSIP_ERR_IO : resolver_open(&machine->resolver);
     }

@@ -19,6 +19,10 @@ struct surroundings {
     void (*wait)(struct surroundings *around, int ms);
 
     bool (*has_moved)(struct surroundings *around); /* As own_addresses_changed(). */
+
+    /* As own_addresses_of(). */
+    size_t (*list_own)(const struct gossip_address *bound, struct gossip_address *ret_addresses,
+                       size_t capacity);
 };
 
 /* Prints an error: NOMEM, IO. Close *ret_around in either case; NULL is allowed. */

@@ -183,7 +183,8 @@ static void see_peers(void *context, unsigned number)
             continue;
         /* As its notice says it: after the node has asked others. */
         is_silent = peer->state == GOSSIP_PEER_SILENT && !peer->has_left &&
-                    peer->presence.verdict_ms == UINT64_MAX && !gossip_peer_is_indirect(gossip, i);
+                    (peer->presence.verdict_ms == UINT64_MAX || peer->presence.goodbye_ms != 0) &&
+                    !gossip_peer_is_indirect(gossip, i);
 
         /* A node that has taken a floor makes its peers anew. */
         if (peer->exchanges < last->exchanges ||

@@ -127,6 +127,7 @@ struct world_stats {
     uint64_t flips_set_back; /* the log ended earlier, so the last commits were gone, */
     uint64_t rebuilt;        /* or the store was rebuilt from what could be verified. */
     uint64_t moves;
+    uint64_t beacons;
     uint64_t evictions;
     uint64_t exports; /* Before floors. */
     uint64_t refused; /* Publications that ended with an error. */
@@ -408,6 +409,15 @@ void world_move(struct world *world, unsigned node);
 /* The machine of node gets another IP address, and its name follows. A process of world_configure()
  * notices that. */
 void world_relocate(struct world *world, unsigned node);
+
+/* The address that node has after its next world_relocate(). */
+struct gossip_address world_next_address(const struct world *world, unsigned node);
+
+/* From its next start on, a node of world_configure() has these lines in its file of the inviter.
+ * world_invite() writes the inviter's name there. */
+enum { WORLD_WAYS_MAX = 3 };
+void world_keep_inviter(struct world *world, unsigned node, unsigned inviter,
+                        const char *const *ways, size_t count);
 
 /* As virtual_network_set_nat(). */
 void world_set_nat(struct world *world, unsigned node, uint32_t timeout_ms);

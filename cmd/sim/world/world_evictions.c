@@ -287,6 +287,7 @@ static int invite(struct world_node *guest, struct gossip_identity *identity, un
     struct world *world = guest->world;
     struct world_node *node = &world->nodes[inviter];
     const struct gossip_cluster *cluster = world_newest_key(world);
+    struct world_name name;
     struct grant grant;
     int error;
 
@@ -309,7 +310,8 @@ static int invite(struct world_node *guest, struct gossip_identity *identity, un
         identity_succeed(identity, guest->identity);
         change_identity(guest, identity);
     }
-    guest->inviter = world_name(inviter);
+    name = world_name(inviter);
+    world_keep_inviter(world, guest->number, inviter, (const char *[]){name.text}, 1);
     world_narrate(world, "n%u invites n%u", inviter + 1, guest->number + 1);
     world_run(world, 0); /* The inviter saves the certificate before it answers. */
     return GOSSIP_OK;

@@ -312,11 +312,19 @@ void world_move(struct world *world, unsigned number)
         world_tell_names(world);
 }
 
+struct gossip_address world_next_address(const struct world *world, unsigned number)
+{
+    struct gossip_address address = world->nodes[number].address;
+
+    address.ip[13]++;
+    return address;
+}
+
 void world_relocate(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
 
-    node->address.ip[13]++;
+    node->address = world_next_address(world, number);
     if (node->transport != NULL)
         virtual_network_rebind(world->network, number, &node->address);
     world_note_move(node);

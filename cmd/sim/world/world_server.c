@@ -9,6 +9,7 @@
 #include "cmd/answers/problems.h"
 #include "cmd/base/allocate.h"
 #include "cmd/server/node/joins.h"
+#include "cmd/server/node/lan.h"
 #include "cmd/server/node/options.h"
 #include "cmd/server/node/pruner.h"
 #include "cmd/server/node/troubles.h"
@@ -20,18 +21,20 @@ struct world_server {
     struct world_node *node;
     struct node_options options;
     char usual[USUAL_JOINS_MAX][GOSSIP_ADDRESS_TEXT_MAX];
-    struct world_name inviter;
+    struct world_inviter inviter;
+    struct inviter_file inviter_file;
+    struct lan_medium medium;
+    struct lan lan;
     struct gossip_address advertised;
     struct joins *joins;
     struct log *log; /* To nowhere. */
     struct troubles troubles;
     struct pruner pruner;
     uint64_t pruned_ms; /* Slices take no virtual time, so there is one in a millisecond. */
-    uint64_t asked;     /* A bit for each join whose name is being looked up. */
+    const char *asked[JOINS_MAX + WORLD_WAYS_MAX]; /* The names that are being looked up. */
+    size_t asked_count;
     bool has_moved;
 };
-
-static_assert(JOINS_MAX <= 64, "each join has a bit");
 
 void world_configure(struct world *world, unsigned number, const char *lines)
 {
@@ -41,8 +44,8 @@ void world_configure(struct world *world, unsigned number, const char *lines)
 
 bool world_honours(const struct command_option *setting)
 {
-    static const char *const names[] = {"join",          "advertise", "keep",     "restorable",
-                                        "unheard-after", "without",   "store-max"};
+    static const char *const names[] = {"join",          "advertise", "keep",      "restorable",
+                                        "unheard-after", "without",   "store-max", "lan"};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         if (strcmp(setting->name, names[i]) == 0)
@@ -92,21 +95,25 @@ static struct resolver_answer look_up(const struct world *world, const char *tex
 
 static int ask(struct surroundings *around, size_t number, const char *text)
 {
-    (void)text;
-    ((struct world_server *)around)->asked |= UINT64_C(1) << number;
+    struct world_server *server = (struct world_server *)around;
+
+    server->asked[number] = text;
+    server->asked_count++;
     return GOSSIP_OK;
 }
 
 static bool take(struct surroundings *around, struct resolver_answer *ret_answer)
 {
     struct world_server *server = (struct world_server *)around;
-    size_t number;
+    size_t number = 0;
 
-    if (server->asked == 0)
+    if (server->asked_count == 0)
         return false;
-    number = (size_t)__builtin_ctzll(server->asked);
-    server->asked &= server->asked - 1;
-    *ret_answer = look_up(server->node->world, server->options.joins[number]);
+    while (server->asked[number] == NULL)
+        number++;
+    *ret_answer = look_up(server->node->world, server->asked[number]);
+    server->asked[number] = NULL;
+    server->asked_count--;
     ret_answer->number = number;
     return true;
 }
@@ -126,17 +133,73 @@ static bool has_moved(struct surroundings *around)
     return has;
 }
 
+static size_t list_own(const struct gossip_address *bound, struct gossip_address *ret_addresses,
+                       size_t capacity)
+{
+    (void)capacity;
+    *ret_addresses = *bound;
+    return 1;
+}
+
+void world_keep_inviter(struct world *world, unsigned number, unsigned inviter,
+                        const char *const *ways, size_t count)
+{
+    struct world_inviter *kept = &world->nodes[number].inviter;
+
+    assert(count <= WORLD_WAYS_MAX);
+    for (kept->count = 0; kept->count < count; kept->count++)
+        snprintf(kept->ways[kept->count], sizeof(kept->ways[0]), "%s", ways[kept->count]);
+    memcpy(kept->key, world->nodes[inviter].identity->key, sizeof(kept->key));
+}
+
+/* ---- One local network, which all nodes share. ---- */
+
+static struct world_node *node_of_medium(struct lan_medium *medium)
+{
+    return world_node_of_time(medium->time);
+}
+
+static int list_sources(struct lan_medium *medium, struct lan_source *ret_sources, size_t capacity)
+{
+    (void)capacity;
+    *ret_sources = (struct lan_source){1, node_of_medium(medium)->address};
+    return 1;
+}
+
+/* A beacon arrives at once. The hello that answers it meets the faults of the network. */
+static int broadcast(struct lan_medium *medium, const struct lan_source *source,
+                     const uint8_t *data, size_t size)
+{
+    struct world *world = node_of_medium(medium)->world;
+
+    world->stats.beacons++;
+    for (struct world_node *node = world->nodes; node < world->nodes + world->count; node++) {
+        if (node->state != WORLD_UP || node->server == NULL || node->server->lan.medium == NULL)
+            continue;
+        host_receive_beacon(
+            node->gossip,
+            &(struct gossip_datagram){.address = source->address, .data = data, .size = size});
+        if (gossip_timeout_ms(node->gossip) == 0)
+            world_wake(world, node);
+    }
+    return 0;
+}
+
 /* ---- Starting and ending. ---- */
 
 static void choose_joins(struct world_server *server, const struct gossip_options *bare)
 {
     struct node_options *options = &server->options;
+    struct inviter_file *file = &server->inviter_file;
 
     server->inviter = server->node->inviter;
-    if (*server->inviter.text) {
-        if (options->join_count == 0 &&
-            directory_needs_inviter(server->inviter.text, server->node->store))
-            options->joins[options->join_count++] = server->inviter.text;
+    if (server->inviter.count > 0) {
+        for (; file->count < server->inviter.count; file->count++)
+            file->ways[file->count] = server->inviter.ways[file->count];
+        file->has_key = true;
+        memcpy(file->key, server->inviter.key, sizeof(file->key));
+        if (options->join_count == 0 && directory_needs_inviter(file->ways[0], server->node->store))
+            options->joins[options->join_count++] = file->ways[0];
         return;
     }
     for (size_t i = 0; i < bare->join_count && !settings_mention(&options->settings, "join"); i++) {
@@ -157,11 +220,14 @@ void world_open_server(struct world_node *node, struct gossip_options *options,
         assert(world_honours(server->options.settings.items[i].option));
     node->server = server;
     server->node = node;
-    server->around = (struct surroundings){&node->time, -1, ask, take, await, has_moved};
+    server->around = (struct surroundings){&node->time, -1, ask, take, await, has_moved, list_own};
+    server->medium = (struct lan_medium){&node->time, -1, list_sources, broadcast, NULL};
+    server->lan.medium = server->options.is_lan ? &server->medium : NULL;
     choose_joins(server, options);
     if (log_open(-1, LOG_LOGFMT, &node->time, &server->log) < 0 ||
         joins_open(server->options.joins, server->options.join_count, &server->around,
-                   &server->joins) < 0)
+                   &server->joins) < 0 ||
+        joins_add_ways(server->joins, &server->inviter_file) < 0)
         abort(); /* No memory, or a join that can never be an address. */
     if (node->has_cluster_key)
         joins_note_founder(server->joins);
@@ -274,13 +340,16 @@ void world_serve(struct world_node *node)
         world_died(node, "ends", error, node->store->ops->explain(node->store));
         return;
     }
+    lan_run(&server->lan, false, node->gossip, &node->address, server->log);
     if (!world->options.incurious)
         troubles_run(&server->troubles, subject_of(node), &node->time, server->log);
     if (gossip_timeout_ms(node->gossip) == 0 && !node->is_called)
         world_wake(world, node);
-    wait_ms = server->asked != 0 ? 0 : (unsigned)joins_timeout_ms(server->joins);
+    wait_ms = server->asked_count > 0 ? 0 : (unsigned)joins_timeout_ms(server->joins);
     if ((unsigned)pruner_timeout_ms(&server->pruner) < wait_ms)
         wait_ms = (unsigned)pruner_timeout_ms(&server->pruner);
+    if ((unsigned)lan_timeout_ms(&server->lan) < wait_ms)
+        wait_ms = (unsigned)lan_timeout_ms(&server->lan);
     if ((unsigned)troubles_timeout_ms(&server->troubles) < wait_ms)
         wait_ms = (unsigned)troubles_timeout_ms(&server->troubles);
     set_chores(node, (int)wait_ms < 0

@@ -68,6 +68,12 @@ struct world_saver {
     uint64_t size; /* Of the export that is being written. */
 };
 
+struct world_inviter {
+    char ways[WORLD_WAYS_MAX][GOSSIP_ADDRESS_TEXT_MAX];
+    size_t count; /* 0: the node was not invited. */
+    uint8_t key[GOSSIP_KEY_SIZE];
+};
+
 struct world_node {
     struct gossip_time time;
     struct watched_store watched;
@@ -156,9 +162,9 @@ struct world_node {
     char *config;                /* As in world_configure(); NULL: it is a bare node. */
     struct world_server *server; /* Of its process; NULL if that is a bare node. */
     bool has_cluster_key;
-    bool has_started;          /* At least once. */
-    struct world_name inviter; /* Empty: it was not invited. */
-    unsigned *named;           /* As in world_point_name(); NULL: its name is its own. */
+    bool has_started;             /* At least once. */
+    struct world_inviter inviter; /* As in world_keep_inviter(). */
+    unsigned *named;              /* As in world_point_name(); NULL: its name is its own. */
     size_t named_count;
     uint64_t ended_ms; /* By world_passed(): when its last process ended, */
     uint64_t down_ms;  /* and for how long none has run, in all. */

@@ -37,6 +37,7 @@ int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, 
     free(gossip->joins); /* A node that is made again starts with the new ones. */
     gossip->options.joins = gossip->joins = copy;
     gossip->options.join_count = count;
+    ways_restart(gossip);
     gossip->deadline_ms = 0;
     return GOSSIP_OK;
 }

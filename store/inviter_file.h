@@ -1,0 +1,26 @@
+/*
+ * What an invited node keeps of its inviter. DIRECTORY_INVITER has one address a line, and on top
+ * the one that answered. Versions before 0.6.0 read only that line, and wrote no other.
+ */
+#ifndef STORE_INVITER_FILE_H
+#define STORE_INVITER_FILE_H
+
+#include "gossip/limits.h"
+#include "store/base/node_files.h"
+
+enum { INVITER_FILE_SIZE = 1024, INVITER_WAYS_MAX = 48 };
+
+struct inviter_file {
+    const char *ways[INVITER_WAYS_MAX]; /* HOST:PORT; they point into text. */
+    size_t count;                       /* 0: the node was not invited. */
+    bool has_key;
+    uint8_t key[GOSSIP_KEY_SIZE];
+    char text[INVITER_FILE_SIZE + 1];
+};
+
+/* Reads the files of the directory path. They may be missing. next is the advice after an error.
+ * DAMAGED, and the errors of complaint_of_errno(); count is 0 then. */
+int inviter_file_read(const char *path, const char *next, struct complaint *complaint,
+                      struct inviter_file *ret_file);
+
+#endif
