@@ -28,11 +28,13 @@ struct json_member {
 struct json_members {
     struct json_member *items;
     size_t count;
-    void *parsed; /* Owns the names and strings. */
+    void *parsed;      /* Owns the names and strings. */
+    char fault[224];   /* Why the text is no JSON, and what to do; or empty. */
+    size_t fault_line; /* It counts from 1. */
 };
 
-/* A text that is no object, or that repeats a name, has no members. Returns false without memory.
- * Clear ret_members in either case. */
+/* A text that is no object, or that repeats a name, has a fault and no members. Returns false
+ * without memory. Clear ret_members in either case. */
 bool json_read_members(const char *data, size_t size, struct json_members *ret_members);
 void json_members_clear(struct json_members *members);
 

@@ -438,18 +438,39 @@ static enum json_kind kind_of(const json_t *value)
     return kinds[json_typeof(value)];
 }
 
+static const char *remedy_for(const json_error_t *error)
+{
+    if (json_error_code(error) == json_error_duplicate_key)
+        return "rename or remove one of the two";
+    if (json_error_code(error) == json_error_numeric_overflow)
+        return "put quotes around the number";
+    if (strstr(error->text, "invalid Unicode"))
+        return "remove this half of a surrogate pair";
+    if (strstr(error->text, "invalid token") || strstr(error->text, "near '/'"))
+        return "put double quotes around text, and remove comments";
+    if (strstr(error->text, "near '}'") || strstr(error->text, "near ']'"))
+        return "remove a last comma, or add what is missing";
+    return "correct it there";
+}
+
 bool json_read_members(const char *data, size_t size, struct json_members *ret_members)
 {
+    json_error_t error;
     /* Other programs write ids that are too large for the integers of Jansson. */
     json_t *object = json_loadb(
-        data, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
+        data, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, &error);
     struct json_member *items = calloc(json_object_size(object) + 1, sizeof(*items));
     const char *name;
     json_t *value;
 
     *ret_members = (struct json_members){.items = items, .parsed = object};
-    if (!items)
+    if (!items || (!object && json_error_code(&error) == json_error_out_of_memory))
         return false;
+    if (!object) {
+        snprintf(ret_members->fault, sizeof(ret_members->fault), "%s; %s", error.text,
+                 remedy_for(&error));
+        ret_members->fault_line = error.line > 0 ? (size_t)error.line : 1;
+    }
     json_object_foreach(object, name, value) items[ret_members->count++] =
         (struct json_member){name, kind_of(value), json_string_value(value),
                              json_string_length(value), json_number_value(value)};

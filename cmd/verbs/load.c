@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -15,12 +16,22 @@
 #include "cmd/verbs/load_repeats.h"
 #include "cmd/verbs/preview.h"
 #include "cmd/verbs/undo_hint.h"
+#include "gossip/format/frame.h"
 
 enum { FAULT_SIZE = 1024 };
 
+/* Where a row is. A line of JSON can have many rows, so these are named by number and key too. */
+struct place {
+    uint64_t line;
+    uint64_t row;    /* 0: the line says enough. */
+    const char *key; /* Lent; or NULL. */
+};
+
+static const struct place whole_file = {.line = 1};
+
 struct row {
     struct json_values values;
-    uint64_t number; /* Of its line. */
+    struct place place;
     bool is_skipped;
 };
 
@@ -47,35 +58,55 @@ struct loading {
     size_t compared; /* So many of them with the node's values. */
 };
 
-static enum exit_code complain_of_line(const struct loading *loading, uint64_t number,
+static struct place last_place(const struct loading *loading, const char *key)
+{
+    return (struct place){loading->file.input.number, loading->file.input.row, key};
+}
+
+static enum exit_code complain_of_line(const struct loading *loading, struct place place,
                                        const char *fault, enum exit_code code)
 {
-    complain("load: %s, line %" PRIu64 ": %s; %s", loading->name, number, fault,
-             loading->batcher.written > 0
-                 ? "the lines before it are loaded: repeat with --skip-same"
-                 : "nothing was written before it");
+    struct text row = {0};
+
+    if (place.row > 0) {
+        text_print(&row, "row %" PRIu64, place.row);
+        if (place.key && *place.key) {
+            text_add(&row, ", key ");
+            load_show_name(&row, place.key);
+        }
+        text_add(&row, ": ");
+    }
+    complain("load: %s, line %" PRIu64 ": %s%s; %s", loading->name, place.line, room_text(&row),
+             fault,
+             loading->batcher.written == 0 ? "nothing was written before it"
+             : place.row > 0 ? "the rows before it are loaded: repeat with --skip-same"
+                             : "the lines before it are loaded: repeat with --skip-same");
+    text_clear(&row);
     return code;
 }
 
-static enum exit_code complain_of_file(const struct loading *loading)
+static enum exit_code complain_of_file(struct loading *loading)
 {
-    int error = loading->file.input.error;
+    const struct load_input *input = &loading->file.input;
+    int error = input->error;
 
-    return complain_of_line(loading, loading->file.input.number, loading->file.input.fault,
+    if (!loading->source.is_pipe) /* A pipe may never end. */
+        load_file_count_faults(&loading->file);
+    return complain_of_line(loading, last_place(loading, input->key), input->fault,
                             error == ENOMEM ? EXIT_MEMORY
                             : error         ? EXIT_INPUT_OUTPUT
                                             : EXIT_NO);
 }
 
 /* Complains of a request that has failed. status is 0 if there was no answer. */
-static enum exit_code complain_of_request(const struct loading *loading, uint64_t number,
+static enum exit_code complain_of_request(const struct loading *loading, struct place place,
                                           const char *fault, int status, enum exit_code code)
 {
     if (status == 404)
         return complain_of_line(
-            loading, number, "the node is too old for this; start it with this version", EXIT_NO);
+            loading, place, "the node is too old for this; start it with this version", EXIT_NO);
     if (status != 0 || loading->batcher.written > 0)
-        return complain_of_line(loading, number, fault, code);
+        return complain_of_line(loading, place, fault, code);
     complain("%s", fault); /* No line is to blame. */
     return code;
 }
@@ -101,35 +132,43 @@ static bool take_held(void *taker, const char *line, size_t size)
     return is_read;
 }
 
-/* Sends a request that writes nothing, about the rows from the line number on. Clears body. */
-static enum exit_code ask_about(struct loading *loading, struct ask question, struct text *body,
-                                uint64_t number)
-{
-    char fault[FAULT_SIZE] = "";
-    enum exit_code code;
-    int status = 0;
+/* Why a request has failed. */
+struct failure {
+    char fault[FAULT_SIZE];
+    int status;
+};
 
+/* Sends a request that writes nothing, and does not complain. Clears body. */
+static enum exit_code ask_quietly(struct loading *loading, struct ask question, struct text *body,
+                                  struct failure *ret_failure)
+{
+    enum exit_code code;
+
+    *ret_failure = (struct failure){0};
     question.body = room_text(body);
     question.size = body->size;
-    question.status = &status;
+    question.status = &ret_failure->status;
     question.retry_ms = ASK_RETRY_MS;
-    complain_into(fault, sizeof(fault));
+    complain_into(ret_failure->fault, sizeof(ret_failure->fault));
     code = keyed_ask_lines(question, loading->directory, take_held, loading);
     complain_into(NULL, 0);
     text_clear(body);
-    if (code != EXIT_OK)
-        return complain_of_request(loading, number, fault, status, code);
-    return EXIT_OK;
+    return code;
 }
 
 static enum exit_code compare_rows(struct loading *loading)
 {
     struct text body = {0};
+    struct failure failure;
+    enum exit_code code;
 
     for (size_t i = 0; i < loading->count; i++)
         batch_add_row(&body, &(struct batch_row){.key = loading->rows[i].values.key});
-    return ask_about(loading, (struct ask){"POST", .path = "/v1/values/get"}, &body,
-                     loading->rows[0].number);
+    code = ask_quietly(loading, (struct ask){"POST", .path = "/v1/values/get"}, &body, &failure);
+    if (code == EXIT_OK)
+        return code;
+    return complain_of_request(loading, loading->rows[0].place, failure.fault, failure.status,
+                               code);
 }
 
 static enum exit_code take_result(void *hint, const struct batcher_result *result)
@@ -140,22 +179,23 @@ static enum exit_code take_result(void *hint, const struct batcher_result *resul
 }
 
 /* Values that are put with one context stay side by side. */
-static enum exit_code write_conflict(struct loading *loading, const struct row *row)
+static enum exit_code write_conflict(struct loading *loading, size_t index)
 {
+    const struct row *row = &loading->rows[index];
     enum exit_code code = batcher_flush(&loading->batcher);
     struct json_values held = {0};
     struct text answer = {0};
 
     if (code != EXIT_OK)
         return code;
-    loading->batcher.failed_tag = row->number;
+    loading->batcher.failed_tag = index;
     code = keyed_get((struct ask){.retry_ms = ASK_RETRY_MS}, loading->directory, row->values.key,
                      &answer, &held);
     for (size_t i = row->values.count; code == EXIT_OK && i-- > 0;) {
         struct batch_row put = batcher_row_of(&row->values, i);
 
         put.context = held.context;
-        code = batcher_send(&loading->batcher, &put, row->number, 0);
+        code = batcher_send(&loading->batcher, &put, index, 0);
     }
     text_clear(&answer);
     json_values_clear(&held);
@@ -176,8 +216,8 @@ static enum exit_code write_rows(struct loading *loading)
         loading->skipped += row->is_skipped;
         loading->written += !row->is_skipped;
         if (!row->is_skipped)
-            code = row->values.count > 1 ? write_conflict(loading, row)
-                                         : batcher_add(batcher, &first, row->number);
+            code = row->values.count > 1 ? write_conflict(loading, i)
+                                         : batcher_add(batcher, &first, i);
     }
     if (code == EXIT_OK)
         code = batcher_flush(batcher);
@@ -187,7 +227,8 @@ static enum exit_code write_rows(struct loading *loading)
     if (batcher->has_gone_on)
         snprintf(fault + strlen(fault), sizeof(fault) - strlen(fault),
                  "; some of the next lines are written");
-    return complain_of_request(loading, batcher->failed_tag, fault, batcher->status, code);
+    return complain_of_request(loading, loading->rows[batcher->failed_tag].place, fault,
+                               batcher->status, code);
 }
 
 static void drop_rows(struct loading *loading)
@@ -232,7 +273,8 @@ static enum exit_code add_row(struct loading *loading, struct json_values *value
 {
     for (size_t i = 0; i < values->count; i++)
         loading->bytes += values->items[i].size;
-    loading->rows[loading->count++] = (struct row){*values, loading->file.input.number, false};
+    loading->rows[loading->count++] =
+        (struct row){*values, last_place(loading, values->key), false};
     *values = (struct json_values){0};
     return loading->count == BATCHER_ROWS_MAX || loading->bytes >= API_BODY_MAX
                ? finish_rows(loading)
@@ -240,8 +282,8 @@ static enum exit_code add_row(struct loading *loading, struct json_values *value
 }
 
 /* Asks whether the node takes a value of this size under key. With NULL: whether it answers. */
-static enum exit_code check_row(struct loading *loading, const char *key, size_t size,
-                                uint64_t number)
+static enum exit_code try_row(struct loading *loading, const char *key, size_t size,
+                              struct failure *ret_failure)
 {
     struct text body = {0};
 
@@ -250,26 +292,81 @@ static enum exit_code check_row(struct loading *loading, const char *key, size_t
         body.size -= !body.failed; /* The line goes on. */
         text_pad(&body, body.size + size);
     }
-    return ask_about(loading, (struct ask){"PUT", "/v1/values", .arguments = {{"check", "1"}}},
-                     &body, number);
+    return ask_quietly(loading, (struct ask){"PUT", "/v1/values", .arguments = {{"check", "1"}}},
+                       &body, ret_failure);
 }
 
-/* The row with the largest value so far. */
-struct largest {
+/* The same for the key of place, with a complaint. */
+static enum exit_code check_key(struct loading *loading, struct place place)
+{
+    struct failure failure;
+    enum exit_code code = try_row(loading, place.key, 0, &failure);
+
+    return code == EXIT_OK
+               ? code
+               : complain_of_request(loading, place, failure.fault, failure.status, code);
+}
+
+/* The size of the largest value of each row, and the row with the largest of all. */
+struct sizes {
+    uint32_t *items;
+    size_t count;
+    size_t capacity;
+    size_t largest;
+    struct place place;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
-    size_t size;
-    uint64_t number;
 };
 
-static void note_largest(struct largest *largest, const struct json_values *row, uint64_t number)
+static void note_size(struct sizes *sizes, const struct json_values *row, struct place place)
 {
-    for (size_t i = 0; i < row->count; i++) {
-        if (row->items[i].size <= largest->size)
-            continue;
-        snprintf(largest->key, sizeof(largest->key), "%s", row->key);
-        largest->size = row->items[i].size;
-        largest->number = number;
+    size_t size = 0;
+
+    for (size_t i = 0; i < row->count; i++)
+        size = row->items[i].size > size ? row->items[i].size : size;
+    *ROOM_ADD(sizes->items, sizes->count, sizes->capacity) = (uint32_t)size;
+    if (size <= sizes->largest)
+        return;
+    snprintf(sizes->key, sizeof(sizes->key), "%s", row->key);
+    sizes->largest = size;
+    sizes->place = (struct place){place.line, place.row, sizes->key};
+}
+
+/* The node has refused the largest value. Bisection finds its limit, whatever its version. */
+static size_t count_too_large(struct loading *loading, const struct sizes *sizes)
+{
+    size_t refused = sizes->largest;
+    size_t count = 0;
+
+    for (size_t taken = 0; taken + 1 < refused;) {
+        size_t size = (taken + refused) / 2;
+        struct failure failure;
+
+        if (try_row(loading, sizes->key, size, &failure) == EXIT_OK)
+            taken = size;
+        else if (failure.status == 413)
+            refused = size;
+        else
+            return 1;
     }
+    for (size_t i = 0; i < sizes->count; i++)
+        count += sizes->items[i] >= refused;
+    return count;
+}
+
+static enum exit_code check_sizes(struct loading *loading, const struct sizes *sizes)
+{
+    struct failure failure;
+    enum exit_code code = try_row(loading, sizes->place.key, sizes->largest, &failure);
+    size_t used = strlen(failure.fault);
+    size_t count;
+
+    if (code == EXIT_OK)
+        return code;
+    count = failure.status == 413 ? count_too_large(loading, sizes) : 1;
+    if (count > 1)
+        snprintf(failure.fault + used, sizeof(failure.fault) - used,
+                 "; %zu rows have this fault, and this is the largest", count);
+    return complain_of_request(loading, sizes->place, failure.fault, failure.status, code);
 }
 
 /* A file is read a second time. A pipe is not, so its preview is made here. */
@@ -277,14 +374,14 @@ static enum exit_code check_all(struct loading *loading, bool is_pipe)
 {
     struct load_file *file = &loading->file;
     struct shared_prefix prefix = {0};
-    struct largest largest = {.number = 1};
+    struct sizes sizes = {.place = whole_file};
     enum exit_code code = EXIT_OK;
 
     for (struct json_values row; code == EXIT_OK && load_file_next(file, &row);
          json_values_clear(&row)) {
         if (shared_prefix_note(&prefix, row.key))
-            code = check_row(loading, row.key, 0, file->input.number);
-        note_largest(&largest, &row, file->input.number);
+            code = check_key(loading, last_place(loading, row.key));
+        note_size(&sizes, &row, last_place(loading, NULL));
         /* A view is replayed line by line, but its preview is of the end. */
         if (!is_pipe && (!file->json.is_of_view || loading->only_checks))
             load_repeats_note(&loading->repeats, row.key, loading->total, file->input.number,
@@ -295,11 +392,12 @@ static enum exit_code check_all(struct loading *loading, bool is_pipe)
     }
     if (code == EXIT_OK)
         code = finish_file(loading);
-    if (code != EXIT_OK)
-        return code;
-    if (load_json_doubt(&file->json))
-        return complain_of_line(loading, 1, load_json_doubt(&file->json), EXIT_NO);
-    return check_row(loading, largest.size > 0 ? largest.key : NULL, largest.size, largest.number);
+    if (code == EXIT_OK && load_json_doubt(&file->json))
+        code = complain_of_line(loading, whole_file, load_json_doubt(&file->json), EXIT_NO);
+    if (code == EXIT_OK)
+        code = check_sizes(loading, &sizes);
+    free(sizes.items);
+    return code;
 }
 
 static enum exit_code add_all(struct loading *loading)
@@ -328,7 +426,7 @@ static enum exit_code load(struct loading *loading)
     loading->source.is_pipe = is_pipe;
     if (is_pipe && loading->only_checks)
         return check_all(loading, true);
-    code = is_pipe ? check_row(loading, NULL, 0, 1) : check_all(loading, false);
+    code = is_pipe ? check_key(loading, whole_file) : check_all(loading, false);
     if (code != EXIT_OK)
         return code;
     if (!is_pipe && lseek(loading->source.descriptor, start, SEEK_SET) < 0)
@@ -381,15 +479,28 @@ static enum exit_code report(const struct loading *loading, bool json)
     return output_print(&text);
 }
 
+static void check_options(struct command_line *line, struct load_source *source)
+{
+    const char *prefix = source->prefix;
+
+    source->has_names = source->names[LOAD_KEY] || source->names[LOAD_VALUE];
+    if (source->has_no_header && source->has_names)
+        command_line_refuse(line, "with --no-header, columns have no names");
+    else if (source->format != FORMAT_UNKNOWN && (source->has_no_header || source->has_names))
+        command_line_refuse(line, "with --format, the file has no columns and no header");
+    else if (prefix && *prefix &&
+             (strlen(prefix) >= GOSSIP_VALUE_KEY_MAX || !key_is_valid(prefix, strlen(prefix))))
+        command_line_refuse(line, "--prefix is text in UTF-8 of less than 256 bytes");
+}
+
 static enum exit_code run(struct command_line *line)
 {
     static struct loading loading; /* It is too large for the stack. */
     const char **names = loading.source.names;
     enum exit_code code;
 
-    if (command_line_read(line, &loading) && loading.source.has_no_header &&
-        (names[LOAD_KEY] || names[LOAD_VALUE]))
-        command_line_refuse(line, "with --no-header, columns have no names");
+    if (command_line_read(line, &loading))
+        check_options(line, &loading.source);
     if (!command_line_check(line, 1, 1))
         return line->code;
     names[LOAD_KEY] = names[LOAD_KEY] ? names[LOAD_KEY] : "key";
@@ -426,9 +537,23 @@ static void read_encoding(struct command_line *line, void *field)
 {
     struct load_source *source = field;
 
-    source->encoding = strcmp(line->value, "text") == 0 ? ENCODING_TEXT : ENCODING_BASE64;
-    if (source->encoding == ENCODING_BASE64 && strcmp(line->value, "base64") != 0)
-        command_line_refuse(line, "--encoding is text or base64");
+    if (strcmp(line->value, "text") == 0)
+        source->encoding = ENCODING_TEXT;
+    else if (strcmp(line->value, "base64") == 0)
+        source->encoding = ENCODING_BASE64;
+    else if (strcmp(line->value, "base64-all") == 0)
+        source->encoding = ENCODING_BASE64_ALL;
+    else
+        command_line_refuse(line, "--encoding is text, base64 or base64-all");
+}
+
+static void read_format(struct command_line *line, void *field)
+{
+    struct load_source *source = field;
+
+    source->format = strcmp(line->value, "env") == 0 ? FORMAT_ENV : FORMAT_OBJECT;
+    if (source->format == FORMAT_OBJECT && strcmp(line->value, "object") != 0)
+        command_line_refuse(line, "--format is env or object; other formats need no option");
 }
 
 static const struct command_option options[] = {
@@ -454,7 +579,20 @@ static const struct command_option options[] = {
      OPTION_BY(read_encoding, struct loading, source),
      .since = 5,
      .value = "E",
-     .text = "for JSON that leaves a doubt: text, or base64 as etcd and Consul write it"},
+     .text = "for JSON that leaves a doubt: text, base64 as etcd and Consul write it, or "
+             "base64-all if the keys are always in base64 too"},
+    {.name = "format",
+     OPTION_BY(read_format, struct loading, source),
+     .since = 6,
+     .value = "F",
+     .text =
+         "env for lines of NAME=value, or object to load each member of a JSON object as a key"},
+    {.name = "prefix",
+     OPTION_TEXT(struct loading, source.prefix),
+     .since = 6,
+     .value = "PREFIX",
+     .offers = OFFER_KEY,
+     .text = "put PREFIX before each key"},
     {.name = NULL},
 };
 
@@ -468,14 +606,26 @@ const struct command command_load = {
     .text =
         "Puts the values of FILE, in order and with shared commits; - is standard input. FILE\n"
         "is CSV in UTF-8 with commas, semicolons or tabs; JSON Lines or an array of objects with\n"
-        "key and value; or the output of `gossip view --json`, `etcdctl get -w json` or\n"
-        "`consul kv export`. Needs a running node.\n",
+        "key and value; one flat JSON object; a .env file; or the output of `gossip view --json`,\n"
+        "`etcdctl get -w json` or `consul kv export`. Needs a running node.\n",
     .notes =
         "A file is checked before anything is written; a pipe is loaded up to its first bad\n"
         "line. Each row of CSV must fit the header. If key and value are the first two columns,\n"
-        "a row may leave out its last cells. A row has at most 16 MiB. If a file repeats a key,\n"
-        "load warns, and writes only the last value. A value of JSON that is no string is stored\n"
-        "as it is written. A view's conflicts and deletes are repeated, and each ttl begins anew.\n"
+        "a row may leave out its last cells. Blanks around a key of CSV are trimmed, and two keys\n"
+        "that differ only by them are refused. A row has at most 16 MiB, and in JSON at most\n"
+        "100,000 parts (strings, commas and brackets). If a file repeats a key, load warns, and\n"
+        "writes only the last value. In JSON, a key may be a whole number, and a value that is no\n"
+        "string is stored as it is written. A view's conflicts and deletes are repeated, and each\n"
+        "ttl begins anew.\n"
+        "\n"
+        "A file that is one JSON object of up to 16 MiB is read as flat, unless you name a column\n"
+        "or the object looks like a row, a table or a part of an export. Then give --format "
+        "object.\n"
+        "\n"
+        "A .env file needs --format env. It may have comments, `export`, and values in single or\n"
+        "double quotes, also over several lines. In double quotes, a backslash protects \", \\, $ "
+        "and\n"
+        "a backtick. Nothing is expanded: $HOME and \\n stay as they are.\n"
         "\n"
         "Loading is not atomic, and leaves other keys alone. `gossip undo` takes it back.\n",
     .json = "{\"keys\":3,\"written\":2,\"skipped\":1,\"rows\":3}, where rows counts all rows that "
@@ -484,6 +634,7 @@ const struct command command_load = {
             "deleted and equal",
     .options = options,
     .examples = "  gossip load --dir n1 --key-column article --value-column price prices.csv\n"
+                "  gossip load --dir n1 --format env --prefix shop/ .env\n"
                 "  gossip view --dir old --json | gossip load --dir n1 --skip-same -\n",
     .run = run,
 };

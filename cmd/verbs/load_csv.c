@@ -7,11 +7,13 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cmd/verbs/load_env.h"
 #include "gossip/base/typed.h"
 
 enum { TITLES_MAX = 20, HEADER_LINES_MAX = 100 };
 
-#define QUOTE_IT "put quotes around a value with separators"
+#define QUOTE_IT   "put quotes around a value with separators"
+#define ADD_HEADER "add a first line that names all columns, two of them key and value"
 
 static const char separators[] = ",;\t|";
 enum { SEPARATORS = sizeof(separators) - 1, ALL_SEPARATORS = (1 << SEPARATORS) - 1 };
@@ -19,39 +21,41 @@ enum { SEPARATORS = sizeof(separators) - 1, ALL_SEPARATORS = (1 << SEPARATORS) -
 /* Where the reader is in a cell. */
 enum cell { CELL_START, CELL_BARE, CELL_QUOTED, CELL_CLOSED, CELL_BROKEN };
 
-static const char no_header[] =
-    "there is no header with the columns of keys and values; begin CSV with the line `key,value`, "
-    "give --key-column and --value-column, or --no-header; a view needs --json";
+/* Whether a line begins with `name:`, as in YAML, or can only go on with such a line. */
+static bool is_like_yaml(const char *line, bool is_first)
+{
+    size_t size = strcspn(line, ":,;\t");
 
-/* Adds the next line to csv->line, with its end: LF, CR LF or CR. */
+    return strncmp(line, "---", 3) == 0 || strncmp(line, "- ", 2) == 0 ||
+           (!is_first && *line == ' ') || (line[size] == ':' && strchr(" \r\n", line[size + 1]));
+}
+
+/* Until the header is found, the lines may show that this is another format. */
+static void note_looks(struct load_csv *csv, const char *line)
+{
+    bool is_first = csv->looks == LOOKS_EMPTY;
+
+    line += typed_mark_size(line, strlen(line));
+    if (strchr("#\r\n", line[strspn(line, " \t")]) || strncmp(line, "sep=", 4) == 0 ||
+        strncmp(line, "//", 2) == 0 || strncmp(line, "```", 3) == 0)
+        return;
+    if (is_first && (*line == '{' || (*line == '[' && strchr("{\r\n", line[1]))))
+        csv->looks = LOOKS_LIKE_JSON;
+    else if (is_first && load_env_is_setting(line))
+        csv->looks = LOOKS_LIKE_ENV;
+    else if (is_first || csv->looks == LOOKS_LIKE_YAML)
+        csv->looks = is_like_yaml(line, is_first) ? LOOKS_LIKE_YAML : LOOKS_LIKE_TABLE;
+}
+
 static bool add_line(struct load_csv *csv)
 {
-    struct load_input *input = csv->input;
-    struct text *line = &csv->line;
-    bool is_first = input->lines == 0;
-    size_t before = line->size;
-    int byte = 0;
+    size_t before = csv->line.size;
 
-    while (byte != '\n' && byte != '\r' && line->size <= LOAD_ROW_MAX && !line->failed &&
-           (byte = load_input_take(input)) != EOF)
-        text_add_char(line, (char)byte);
-    if (byte == '\r' && load_input_peek(input, 0) == '\n')
-        text_add_char(line, (char)load_input_take(input));
-    if (line->failed)
-        return load_input_fail(input, ENOMEM);
-    if (line->size == before || input->fault[0])
+    if (!load_input_add_line(csv->input, &csv->line))
         return false;
-    if (line->size > LOAD_ROW_MAX)
-        return load_input_refuse(input, LOAD_TOO_LONG);
-    if (is_first && typed_is_utf16(line->data, line->size))
-        return load_input_refuse(
-            input, "this is UTF-16; save it as UTF-8, as `iconv -f UTF-16 -t UTF-8` does");
-    if (is_first &&
-        (typed_compressor(line->data, line->size) || strncmp(line->data, "PK\3\4", 4) == 0))
-        return load_input_refuse(input,
-                                 "this is compressed, or a workbook; unpack it, or save it as CSV");
-    return load_input_check_text(
-        input, &(struct text){.data = line->data + before, .size = line->size - before});
+    if (!csv->separator)
+        note_looks(csv, csv->line.data + before);
+    return true;
 }
 
 static bool read_line(struct load_csv *csv)
@@ -101,11 +105,32 @@ static enum cell split(struct load_csv *csv, const char *at, enum cell state)
     return cells->failed && !load_input_fail(csv->input, ENOMEM) ? CELL_BROKEN : state;
 }
 
+/* Keeps the line that was most likely meant as the header: the first that names one of the two
+ * columns, or else the first with several cells. */
+static void note_guess(struct load_csv *csv, const size_t found[LOAD_COLUMNS])
+{
+    struct load_guess *guess = &csv->guess;
+    bool has_one = found[LOAD_KEY] + found[LOAD_VALUE] > 0;
+    bool is_wider = guess->line == csv->input->number && csv->width > guess->cells;
+    const char *name = csv->cells.data;
+
+    if (csv->width < LOAD_COLUMNS ||
+        (guess->line > 0 && (has_one == guess->has_one ? !is_wider : !has_one)))
+        return;
+    *guess = (struct load_guess){.line = csv->input->number,
+                                 .cells = csv->width,
+                                 .has_one = has_one,
+                                 .missing = found[LOAD_KEY] > 0 ? LOAD_VALUE : LOAD_KEY};
+    for (size_t i = 0; i < csv->width; i++, name += strlen(name) + 1)
+        load_list_name(guess->names, name);
+}
+
 /* Whether the cells name both columns. Notes their places. */
 static bool is_header(struct load_csv *csv)
 {
     size_t found[LOAD_COLUMNS] = {0};
 
+    csv->width = 0;
     for (size_t at = 0, i = 0; at < csv->cells.size; at += strlen(csv->cells.data + at) + 1, i++) {
         csv->width = csv->cells.data[at] ? i + 1 : csv->width;
         csv->header_cells = i + 1;
@@ -116,6 +141,7 @@ static bool is_header(struct load_csv *csv)
     }
     if (found[LOAD_KEY] * found[LOAD_VALUE] > 1)
         load_input_refuse(csv->input, "two columns have the same name; rename one");
+    note_guess(csv, found);
     return found[LOAD_KEY] > 0 && found[LOAD_VALUE] > 0;
 }
 
@@ -136,7 +162,7 @@ static void note_ignored(struct load_csv *csv)
 
     for (size_t i = 0; i < csv->width; i++, name += strlen(name) + 1)
         if (*name && i != csv->columns[LOAD_KEY] && i != csv->columns[LOAD_VALUE])
-            load_input_ignore(csv->input, name);
+            load_list_name(csv->input->ignored, name);
 }
 
 static bool has_odd_quotes(const char *line)
@@ -223,6 +249,54 @@ static void find_header(struct load_csv *csv)
     csv->titles += !csv->separator && strncmp(line_without_mark(csv), "sep=", 4) != 0;
 }
 
+/* Returns false, with a fault if the lines so far look like those of another format. */
+static bool refuse_other_format(struct load_csv *csv)
+{
+    if (csv->looks == LOOKS_LIKE_ENV)
+        load_input_refuse(
+            csv->input, "this is no table, but looks like lines of NAME=value; give --format env%s",
+            load_input_instead(csv->input));
+    else if (csv->looks == LOOKS_LIKE_JSON)
+        load_input_refuse(csv->input, "this looks like JSON; %s",
+                          csv->input->source->has_no_header
+                              ? "leave out --no-header"
+                              : "it can have no comments, so remove the lines around it");
+    else if (csv->looks == LOOKS_LIKE_YAML)
+        load_input_refuse(csv->input,
+                          "this looks like YAML, which load does not read; turn it into JSON with "
+                          "`yq . FILE` (the yq written in Go needs `-o json`), and load that");
+    return false;
+}
+
+static bool refuse_without_header(struct load_csv *csv)
+{
+    struct load_input *input = csv->input;
+    const struct load_guess *guess = &csv->guess;
+    const char *const *names = input->source->names;
+
+    input->number = 1;
+    if (!guess->has_one)
+        refuse_other_format(csv);
+    if (input->fault[0] || guess->line == 0)
+        return load_input_refuse(
+            input, "there is no header with the columns of keys and values; begin CSV "
+                   "with the line `key,value`; a view needs --json");
+    input->number = guess->line;
+    if (guess->has_one)
+        return load_input_refuse(input,
+                                 "the header has no column \"%s\", but %s; give one of these as %s",
+                                 names[guess->missing], guess->names,
+                                 guess->missing == LOAD_KEY ? "--key-column" : "--value-column");
+    return load_input_refuse(
+        input,
+        "there is no header with the columns \"%s\" and \"%s\"; this line has %s; if these are "
+        "names, give two of them as --key-column and --value-column; if they are data, %s",
+        names[LOAD_KEY], names[LOAD_VALUE], guess->names,
+        guess->cells > LOAD_COLUMNS ? "a table of more than two columns needs a header: " ADD_HEADER
+        : input->source->has_names  ? "give --no-header and name no column"
+                                    : "give --no-header");
+}
+
 /* Without a header, the first row must leave no doubt. */
 static bool find_separator(struct load_csv *csv, const char *line)
 {
@@ -238,7 +312,7 @@ static bool find_separator(struct load_csv *csv, const char *line)
     }
     csv->columns[LOAD_VALUE] = 1;
     csv->width = LOAD_COLUMNS;
-    return (csv->separator && !*line) ||
+    return (csv->separator && !*line) || refuse_other_format(csv) ||
            load_input_refuse(csv->input,
                              "it is not clear what separates key and value; add a header, such as "
                              "`key;value`, and leave out --no-header");
@@ -293,6 +367,22 @@ static bool may_be_short(const struct load_csv *csv, size_t count)
            csv->columns[LOAD_VALUE] < LOAD_COLUMNS;
 }
 
+/* Some programs leave out empty cells, and also end each line with a separator. Then no row is
+ * wider than the header, which ends with one too. */
+static bool ends_like_header(const struct load_csv *csv, size_t count,
+                             const struct load_shape *first)
+{
+    return !csv->has_plain_end && may_be_short(csv, count) && count <= csv->header_cells &&
+           first->cells <= csv->header_cells;
+}
+
+/* A row of count cells is short, or shows that the first row was. */
+static void note_short(struct load_csv *csv, size_t count, const struct load_shape *first)
+{
+    if (csv->short_line == 0)
+        csv->short_line = count > first->cells ? first->line : csv->input->number;
+}
+
 /* A row has count cells, and only empty ones after the first width. Refuses it if a cell may stand
  * under the wrong name. */
 static bool fits_header(struct load_csv *csv, size_t count, size_t width)
@@ -301,6 +391,12 @@ static bool fits_header(struct load_csv *csv, size_t count, size_t width)
     struct load_shape *first = is_short ? &csv->first_short : &csv->first_whole;
     bool is_doubtful;
 
+    if (width > csv->width && csv->input->source->has_no_header && !csv->has_pair)
+        return load_input_refuse(
+            csv->input,
+            "the row has %zu cells, and a table of more than two columns needs "
+            "a header; " ADD_HEADER ", and leave out --no-header",
+            width);
     if (width > csv->width)
         return load_input_refuse(csv->input,
                                  "the row has too many cells: %zu for %zu columns; " QUOTE_IT,
@@ -310,6 +406,7 @@ static bool fits_header(struct load_csv *csv, size_t count, size_t width)
                                  "the row has too few cells: %zu for %zu columns; give each column "
                                  "a cell, even an empty one, or remove the row",
                                  count, csv->width);
+    csv->has_pair = true;
     if (csv->width == LOAD_COLUMNS)
         return true; /* There is no column that could take up half of a value. */
     is_doubtful = count > csv->columns[LOAD_KEY] + 1 && count > csv->columns[LOAD_VALUE] + 1 &&
@@ -323,12 +420,18 @@ static bool fits_header(struct load_csv *csv, size_t count, size_t width)
                                  count, csv->width);
     if (is_doubtful && csv->doubtful == 0)
         csv->doubtful = csv->input->number;
+    csv->short_rows += count < (width < count ? csv->header_cells : csv->width);
+    csv->has_plain_end = csv->has_plain_end || width == count;
     if (first->line == 0)
         *first = (struct load_shape){csv->input->number, count};
     /* A program that leaves out empty cells does not add one. */
     if (csv->first_short.line > 0 && csv->first_whole.cells > csv->header_cells)
         return refuse_unlike(csv, count, is_short ? &csv->first_whole : &csv->first_short);
-    return is_short || count == first->cells || refuse_unlike(csv, count, first);
+    if (!is_short && count != first->cells && !ends_like_header(csv, count, first))
+        return refuse_unlike(csv, count, first);
+    if (is_short || count != first->cells)
+        note_short(csv, count, first);
+    return true;
 }
 
 /* Returns false also for a row that is empty, or repeats the header. */
@@ -359,16 +462,15 @@ static bool read_cells(struct load_csv *csv, const char *line, struct json_value
         return false;
     if (has_decimals(value) && !value[strspn(value, "-.0123456789")])
         csv->has_points = true;
-    if (*key && (*key == ' ' || key[strlen(key) - 1] == ' '))
-        return load_input_refuse(
-            csv->input, "the key begins or ends with a blank; remove that, or load it as JSON");
     row->key = strdup(key);
     row->items = malloc(sizeof(*row->items));
     if (!row->key || !row->items)
         return load_input_fail(csv->input, ENOMEM);
     row->count = 1;
     *row->items = (struct json_value){.data = (uint8_t *)strdup(value), .size = strlen(value)};
-    return row->items->data || load_input_fail(csv->input, ENOMEM);
+    if (!row->items->data)
+        return load_input_fail(csv->input, ENOMEM);
+    return load_blanks_trim(&csv->blanks, csv->input, row->key);
 }
 
 /* Returns whether the line begins a row with a key. */
@@ -389,14 +491,19 @@ static bool read_row(struct load_csv *csv, struct json_values *row)
     }
     if (*line == '#' && csv->comment == 0)
         csv->comment = csv->input->number;
-    return (!is_first || find_separator(csv, line)) && read_cells(csv, line, row);
+    if (is_first && !find_separator(csv, line))
+        return false;
+    csv->input->can_go_on = true;
+    return read_cells(csv, line, row);
 }
 
 bool load_csv_next(struct load_csv *csv, struct json_values *row)
 {
     struct load_input *input = csv->input;
 
-    while (!input->fault[0] && csv->titles <= TITLES_MAX) {
+    while (!input->fault[0] &&
+           (csv->separator || csv->titles <= TITLES_MAX || csv->looks == LOOKS_EMPTY)) {
+        input->can_go_on = csv->separator != '\0';
         input->number = input->lines + 1;
         if (!read_line(csv))
             break;
@@ -405,12 +512,12 @@ bool load_csv_next(struct load_csv *csv, struct json_values *row)
     }
     if (input->fault[0] || csv->titles == 0 || csv->separator)
         return false;
-    input->number = 1;
-    return load_input_refuse(input, "%s", no_header);
+    return refuse_without_header(csv);
 }
 
 void load_csv_clear(struct load_csv *csv)
 {
     text_clear(&csv->line);
     text_clear(&csv->cells);
+    load_blanks_clear(&csv->blanks);
 }

@@ -1,8 +1,10 @@
 #include "cmd/verbs/load_file.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "gossip/format/frame.h"
 
@@ -13,14 +15,30 @@ void load_file_open(const struct load_source *source, struct load_file *ret_file
 {
     memset(ret_file, 0, sizeof(*ret_file));
     ret_file->input.source = source;
-    ret_file->csv.input = ret_file->json.input = &ret_file->input;
+    ret_file->csv.input = ret_file->env.input = &ret_file->input;
+    ret_file->json.input = ret_file->json.object.input = &ret_file->input;
 }
 
-static bool check_row(struct load_input *input, const struct json_values *row)
+/* Puts the prefix before the key, and checks the row. */
+static bool finish_row(struct load_input *input, struct json_values *row)
 {
+    const char *prefix = input->source->prefix;
+
+    if (!row->key[0])
+        return load_input_refuse(input, "the key is empty; give one, or remove the row");
+    if (prefix) {
+        char *key = room_print("%s%s", prefix, row->key);
+
+        free(row->key);
+        row->key = key;
+    }
+    if (strlen(row->key) > GOSSIP_VALUE_KEY_MAX)
+        return load_input_refuse(input, "the key is too long: %zu bytes%s; shorten it to %d",
+                                 strlen(row->key), prefix ? " with the prefix" : "",
+                                 GOSSIP_VALUE_KEY_MAX);
     if (!key_is_valid(row->key, strlen(row->key)))
-        return load_input_refuse(
-            input, "the key is empty, too long or no text; give one of 1 to 256 bytes of UTF-8");
+        return load_input_refuse(input,
+                                 "the key is no text in UTF-8; rename it, or remove the row");
     if (row->count > VALUES_MAX)
         return load_input_refuse(input,
                                  "the key has %zu values, and one node can write only %d side by "
@@ -33,25 +51,73 @@ static bool check_row(struct load_input *input, const struct json_values *row)
     return !input->fault[0];
 }
 
+static void choose_format(struct load_file *file)
+{
+    struct load_input *input = &file->input;
+    const struct load_source *source = input->source;
+
+    input->number = 1;
+    if (source->format == FORMAT_ENV)
+        file->format = FORMAT_ENV;
+    else
+        file->format = !source->has_no_header && load_json_begins(input) ? FORMAT_JSON : FORMAT_CSV;
+    file->json.is_flat = source->format == FORMAT_OBJECT;
+    if (file->format != FORMAT_JSON && file->json.is_flat)
+        load_input_refuse(input, "this is no object of JSON in UTF-8; leave out --format");
+    if (file->format != FORMAT_JSON && source->encoding >= ENCODING_BASE64)
+        load_input_refuse(input, "this is no JSON; leave out --encoding");
+}
+
 bool load_file_next(struct load_file *file, struct json_values *ret_row)
 {
     struct load_input *input = &file->input;
     bool has_row;
 
     *ret_row = (struct json_values){0};
-    if (file->format == FORMAT_UNKNOWN) {
-        input->number = 1;
-        file->format =
-            !input->source->has_no_header && load_json_begins(input) ? FORMAT_JSON : FORMAT_CSV;
-    }
-    if (file->format == FORMAT_CSV && input->source->encoding == ENCODING_BASE64)
-        return load_input_refuse(input, "this is no JSON; leave out --encoding");
-    has_row = file->format == FORMAT_JSON ? load_json_next(&file->json, ret_row)
-                                          : load_csv_next(&file->csv, ret_row);
-    if (has_row && check_row(input, ret_row))
+    if (file->format == FORMAT_UNKNOWN)
+        choose_format(file);
+    if (input->fault[0])
+        return false;
+    has_row = file->format == FORMAT_JSON  ? load_json_next(&file->json, ret_row)
+              : file->format == FORMAT_ENV ? load_env_next(&file->env, ret_row)
+                                           : load_csv_next(&file->csv, ret_row);
+    if (has_row && finish_row(input, ret_row))
         return true;
     json_values_clear(ret_row);
     return false;
+}
+
+/* Two faults are the same if only their numbers, or the advice for a first object, differ. */
+static bool is_same_fault(const char *one, const char *other)
+{
+    static const char digits[] = "0123456789";
+
+    for (;; one++, other++) {
+        one += strspn(one, digits);
+        other += strspn(other, digits);
+        if (*one != *other || !*one)
+            return !*other && (!*one || strncmp(one, LOAD_OR_FLAT, strlen(LOAD_OR_FLAT)) == 0);
+    }
+}
+
+void load_file_count_faults(struct load_file *file)
+{
+    struct load_input *input = &file->input;
+    struct load_input *first = (struct load_input *)room_copy(input, sizeof(*input));
+    uint64_t count = 1;
+
+    while (input->fault[0] && input->can_go_on) {
+        input->fault[0] = '\0';
+        for (struct json_values row; load_file_next(file, &row);)
+            json_values_clear(&row);
+        count += is_same_fault(first->fault, input->fault);
+    }
+    if (count > 1)
+        snprintf(first->fault + strlen(first->fault), sizeof(first->fault) - strlen(first->fault),
+                 "; %s%" PRIu64 " rows have this fault", input->fault[0] ? "at least " : "", count);
+    first->again = input->again;
+    *input = *first;
+    free(first);
 }
 
 void load_file_warn(const struct load_file *file, const char *name)
@@ -72,11 +138,33 @@ void load_file_warn(const struct load_file *file, const char *name)
         complain("load: %s, line %" PRIu64 ": CSV has no comments, so each row that begins with # "
                  "counts; remove it, or put quotes around its first cell",
                  name, file->csv.comment);
+    if (file->csv.short_line > 0)
+        complain(
+            "load: %s, line %" PRIu64 ": the row has fewer cells than the header (%" PRIu64
+            " in all); check that it is no footer, no rest of the line before, and not cut off",
+            name, file->csv.short_line, file->csv.short_rows);
     /* Where rows may be short, the number of cells no longer shows a split one. */
-    if (file->csv.first_short.line > 0 && file->csv.doubtful > 0)
+    if (file->csv.short_line > 0 && file->csv.doubtful > 0)
         complain("load: %s, line %" PRIu64 ": the key or value may be cut at a separator, since "
                  "rows of this file leave cells out; if so, put quotes around it, and load again",
                  name, file->csv.doubtful);
+    if (file->csv.blanks.trimmed > 0)
+        complain("load: trimmed the blanks around %" PRIu64 " key%s, first in line %" PRIu64,
+                 file->csv.blanks.trimmed, file->csv.blanks.trimmed == 1 ? "" : "s",
+                 file->csv.blanks.line);
+    if (file->env.escape > 0)
+        complain("load: %s, line %" PRIu64 ": nothing is expanded, so \\n stays as it is written; "
+                 "for a line break, put a real one between the quotes",
+                 name, file->env.escape);
+    if (file->json.keyless > 0)
+        complain("load: %s, line %" PRIu64 ": left out %" PRIu64 " object%s without a key, as the "
+                 "frame of a view or an export" LOAD_OR_FLAT "%s",
+                 name, file->json.keyless_line, file->json.keyless,
+                 file->json.keyless == 1 ? "" : "s", load_input_instead(&file->input));
+    if (load_json_left_base64(&file->json))
+        complain("load: all keys in %s look like base64, but only the values are decoded; for keys "
+                 "of etcd, give --encoding base64-all; `gossip undo` takes a load back",
+                 name);
     if (file->json.of_consul > 0)
         complain("load: read %s as an export of Consul, with values in base64", name);
     if (doubt)
@@ -93,5 +181,7 @@ void load_file_warn(const struct load_file *file, const char *name)
 void load_file_close(struct load_file *file)
 {
     load_csv_clear(&file->csv);
+    load_env_clear(&file->env);
     load_json_clear(&file->json);
+    load_input_clear(&file->input);
 }

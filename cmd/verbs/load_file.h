@@ -1,16 +1,18 @@
 /*
- * Reads keys and values from a file of CSV or JSON, one at a time.
+ * Reads keys and values from a file of CSV, JSON or settings, one at a time.
  */
 #ifndef CMD_LOAD_FILE_H
 #define CMD_LOAD_FILE_H
 
 #include "cmd/verbs/load_csv.h"
+#include "cmd/verbs/load_env.h"
 #include "cmd/verbs/load_json.h"
 
 struct load_file {
     struct load_input input;
-    enum { FORMAT_UNKNOWN, FORMAT_CSV, FORMAT_JSON } format;
+    enum load_format format;
     struct load_csv csv;
+    struct load_env env;
     struct load_json json;
 };
 
@@ -20,6 +22,9 @@ void load_file_open(const struct load_source *source, struct load_file *ret_file
 /* Reads the next key. Returns false at the end, or with a fault. Otherwise the caller clears
  * *ret_row, which has no values if the key is to be deleted. */
 bool load_file_next(struct load_file *file, struct json_values *ret_row);
+
+/* After a fault: reads on, and adds to the fault how many rows have it. Its place stays. */
+void load_file_count_faults(struct load_file *file);
 
 /* After the last key: warns of all that the file may have meant otherwise. */
 void load_file_warn(const struct load_file *file, const char *name);

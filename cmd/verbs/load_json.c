@@ -1,6 +1,5 @@
 #include "cmd/verbs/load_json.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,35 +8,16 @@
 #include "gossip/base/base64.h"
 #include "gossip/base/utf8.h"
 
-/* Jansson takes up to 200 bytes for each part of an object. */
-enum { PARTS_MAX = 100000 };
+enum { WORD_MAX = 24 };
 
+#define NOT_BASE64   "this is not base64; give --encoding text to load it as it stands"
 #define SAY_ENCODING "give --encoding base64 for an export of etcd or Consul, or --encoding text"
 #define KEYS_ONLY                                                                                  \
     "as after --keys-only; export again, or give --encoding base64 to load empty values"
 
-/* What is known of an object while its bytes are gathered. Positions count in those bytes. */
-struct scan {
-    size_t depth;
-    size_t parts;
-    bool is_quoted;
-    bool is_escaped;
-    int before;       /* The last byte outside of strings that is no blank. */
-    size_t name;      /* Where the last string of the outermost object begins. */
-    size_t value;     /* Where the value of the row begins, or 0, */
-    size_t value_end; /* and where it ends. */
-    bool is_of_view;
-    bool is_of_etcd; /* It is the frame around the keys of etcd. */
-};
-
-static bool is_blank(int byte)
-{
-    return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
-}
-
 static size_t pass_blanks(struct load_input *input, size_t ahead)
 {
-    while (ahead < LOAD_AHEAD_MAX - 2 && is_blank(load_input_peek(input, ahead)))
+    while (ahead < LOAD_AHEAD_MAX - 2 && load_object_is_blank(load_input_peek(input, ahead)))
         ahead++;
     return ahead;
 }
@@ -51,77 +31,6 @@ bool load_json_begins(struct load_input *input)
         return byte == '{';
     byte = load_input_peek(input, pass_blanks(input, ahead + 1)); /* [Prices] is a title of CSV. */
     return byte == '{' || byte == ']';
-}
-
-static bool is_named(const struct load_json *json, const struct scan *scan, const char *name)
-{
-    const char *at = json->object.data + scan->name;
-
-    return strncmp(at, name, strlen(name)) == 0 && at[strlen(name)] == '"';
-}
-
-/* Notes a byte that stands outside of strings, and right in the outermost object. */
-static void scan_member(const struct load_json *json, struct scan *scan, int byte)
-{
-    if (byte == '"')
-        scan->name = json->object.size;
-    if ((byte == ',' || byte == '}') && scan->value > scan->value_end)
-        scan->value_end = json->object.size - 1;
-    if (byte != ':')
-        return;
-    if (is_named(json, scan, "values"))
-        scan->is_of_view = true;
-    else if (is_named(json, scan, json->input->source->names[LOAD_VALUE]))
-        scan->value = json->object.size;
-    else if (is_named(json, scan, "header") && json->place == IN_NOTHING)
-        scan->is_of_etcd = true;
-}
-
-/* Returns false if the object cannot be whole any more, so that a broken line is found at once. */
-static bool scan_byte(const struct load_json *json, struct scan *scan, int byte)
-{
-    if (scan->is_quoted) {
-        scan->is_quoted = scan->is_escaped || byte != '"';
-        scan->is_escaped = !scan->is_escaped && byte == '\\';
-        return byte != '\n';
-    }
-    if (scan->depth == 1 && byte == '{' && scan->before != ':')
-        return false;
-    if (scan->depth == 1)
-        scan_member(json, scan, byte);
-    scan->is_quoted = byte == '"';
-    scan->depth += byte == '{' || byte == '[';
-    scan->depth -= byte == '}' || byte == ']';
-    scan->parts += byte == '{' || byte == '[' || byte == ',' || byte == '"';
-    scan->before = is_blank(byte) ? scan->before : byte;
-    return scan->parts <= PARTS_MAX;
-}
-
-/* Gathers the rest of an object that begins with start. Returns false with a fault, or where the
- * keys of etcd begin, since those are read one by one. */
-static bool gather(struct load_json *json, const char *start, struct scan *scan)
-{
-    struct text *object = &json->object;
-
-    object->size = 0;
-    text_add(object, start);
-    for (scan->depth = 1; scan->depth > 0;) {
-        int byte = load_input_take(json->input);
-
-        text_add_char(object, (char)byte);
-        if (object->failed)
-            return load_input_fail(json->input, ENOMEM);
-        if (object->size > LOAD_ROW_MAX)
-            return load_input_refuse(json->input, LOAD_TOO_LONG);
-        if (byte == EOF || !scan_byte(json, scan, byte))
-            return load_input_refuse(json->input, JSON_NO_ROW);
-        if (byte == '[' && scan->is_of_etcd && scan->depth == 2 && !scan->is_quoted &&
-            is_named(json, scan, "kvs")) {
-            json->place = IN_KVS;
-            return false;
-        }
-    }
-    return load_input_check_text(json->input, object);
 }
 
 /* Returns false, and leaves value as it is, unless it is base64; with only_text, that of text. */
@@ -146,32 +55,60 @@ static struct json_value copy_of(const void *data, size_t size)
     return (struct json_value){.data = (uint8_t *)room_copy(data, size), .size = size};
 }
 
-/* A value that is no string is taken as it is written, so 2.50 stays 2.50. */
-static struct json_value value_of(const struct load_json *json, const struct scan *scan,
-                                  struct json_member value)
+/* What is no string is taken as it is written, so 2.50 stays 2.50, and a long id stays whole. */
+static struct json_value value_of(const struct load_json *json, size_t column,
+                                  struct json_member member)
 {
-    const char *start = json->object.data + scan->value;
-    const char *end = json->object.data + scan->value_end;
+    struct text written = load_object_written(&json->object, column);
 
-    if (value.kind == KIND_STRING)
-        return copy_of(value.string, value.size);
-    while (start < end && is_blank(*start))
-        start++;
-    while (start < end && is_blank(end[-1]))
-        end--;
-    return copy_of(start, (size_t)(end - start));
+    return member.kind == KIND_STRING ? copy_of(member.string, member.size)
+                                      : copy_of(written.data, written.size);
 }
 
-static void note_plain(struct load_json *json, const struct json_value *value)
+/* Such as true, Blue, NONE and 8080, which are valid base64 by chance. */
+static bool is_word(const char *text)
 {
+    return !*text || !text[1 + strspn(text + 1, "abcdefghijklmnopqrstuvwxyz")] ||
+           !text[strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] || !text[strspn(text, "0123456789")];
+}
+
+static void note_likeness(struct load_likeness *likeness, const struct json_value *value)
+{
+    const char *written = (const char *)value->data;
     struct json_value copy;
 
-    if (json->plain++ > json->like_base64)
+    if (likeness->has_other)
         return;
     copy = copy_of(value->data, value->size);
-    json->like_base64 += decode(&copy, true);
-    json->has_padding = json->has_padding || memchr(value->data, '=', value->size);
+    if (decode(&copy, true))
+        likeness->has_text = likeness->has_text || !is_word(written);
+    else
+        likeness->has_other =
+            !decode(&copy, false) || (value->size <= WORD_MAX && is_word(written));
+    likeness->has_padding = likeness->has_padding || strchr(written, '=');
     free(copy.data);
+}
+
+static bool is_like_base64(const struct load_json *json, size_t column)
+{
+    return json->likeness[column].has_text && !json->likeness[column].has_other;
+}
+
+/* Advice for a first object that has no row, since it may be one of settings. */
+static bool refuse_or_flat(struct load_json *json, const char *fault)
+{
+    if (json->objects > 1 || json->place == IN_KVS)
+        return load_input_refuse(json->input, "%s", fault);
+    return load_input_refuse(json->input, "%s" LOAD_OR_FLAT "%s%s", fault,
+                             load_input_instead(json->input),
+                             json->object.seen.has_table && json->place == IN_NOTHING
+                                 ? "; if one member has the rows, take them out with `jq .NAME`"
+                                 : "");
+}
+
+static void name_key(struct load_json *json, const char *key)
+{
+    snprintf(json->input->key, sizeof(json->input->key), "%s", key);
 }
 
 static bool has(const struct json_members *object, const char *name)
@@ -184,7 +121,7 @@ static bool is_like_consul(const struct load_json *json, const struct json_membe
 {
     size_t known = 3 + has(object, "namespace") + has(object, "partition");
 
-    return json->place == IN_ARRAY && json->plain == 0 && object->count == known &&
+    return json->place == IN_ARRAY && !json->has_plain && object->count == known &&
            json_members_get(object, "flags").kind == KIND_NUMBER &&
            json_members_get(object, "value").kind == KIND_STRING;
 }
@@ -202,17 +139,22 @@ static bool decode_pair(struct load_json *json, const struct json_members *objec
 
     if (source->encoding == ENCODING_TEXT)
         return true;
-    if (source->encoding == ENCODING_BASE64 || json->place == IN_KVS)
-        return (decode(value, false) && (!is_like_etcd(json, object) || decode(key, false))) ||
-               load_input_refuse(
-                   json->input, "this is not base64; give --encoding text to load it as it stands");
-    if (is_like_consul(json, object) && decode(value, true))
+    if (source->encoding == ENCODING_BASE64_ALL || json->place == IN_KVS ||
+        (source->encoding == ENCODING_BASE64 && is_like_etcd(json, object)))
+        return (decode(key, false) && decode(value, false)) ||
+               load_input_refuse(json->input, NOT_BASE64);
+    note_likeness(&json->likeness[LOAD_KEY], key);
+    if (source->encoding == ENCODING_BASE64)
+        return decode(value, false) || load_input_refuse(json->input, NOT_BASE64);
+    if (is_like_consul(json, object) && decode(value, true)) {
         json->of_consul++;
-    else if (json->of_consul > 0 || has(object, "flags") || is_like_etcd(json, object))
+        return true;
+    }
+    if (json->of_consul > 0 || has(object, "flags") || is_like_etcd(json, object))
         return load_input_refuse(json->input,
                                  "it is not clear whether the value is base64; " SAY_ENCODING);
-    else
-        note_plain(json, value);
+    json->has_plain = true;
+    note_likeness(&json->likeness[LOAD_VALUE], value);
     return true;
 }
 
@@ -228,12 +170,33 @@ static void note_ignored(struct load_json *json, const struct json_members *obje
         if (strcmp(name, names[LOAD_KEY]) != 0 && strcmp(name, names[LOAD_VALUE]) != 0 &&
             (json->place != IN_KVS || strcmp(name, "lease") == 0) &&
             (strcmp(name, "flags") != 0 || member.kind != KIND_NUMBER || member.number > 0))
-            load_input_ignore(json->input, name);
+            load_list_name(json->input->ignored, name);
     }
 }
 
-static bool read_pair(struct load_json *json, const struct scan *scan,
-                      const struct json_members *object, struct json_values *row)
+static bool refuse_missing(struct load_json *json, const struct json_members *object, size_t column)
+{
+    char names[LOAD_LIST_SIZE] = "";
+    char fault[LOAD_FAULT_SIZE];
+
+    for (size_t i = 0; i < object->count; i++)
+        load_list_name(names, object->items[i].name);
+    snprintf(fault, sizeof(fault), "the row has no field \"%s\", but %s; %s",
+             json->input->source->names[column], object->count > 0 ? names : "is empty",
+             json->has_keys ? "add the field, or remove the row"
+                            : "name the fields with --key-column and --value-column");
+    return refuse_or_flat(json, fault);
+}
+
+static bool is_whole_number(const struct load_json *json, struct json_member key)
+{
+    struct text written = load_object_written(&json->object, LOAD_KEY);
+
+    return key.kind == KIND_NUMBER && strspn(written.data, "-0123456789") == written.size;
+}
+
+static bool read_pair(struct load_json *json, const struct json_members *object,
+                      struct json_values *row)
 {
     const struct load_source *source = json->input->source;
     const char *const *names = source->names;
@@ -243,12 +206,13 @@ static bool read_pair(struct load_json *json, const struct scan *scan,
     struct json_value key;
     bool is_read;
 
-    if (!name.name ||
-        (value.kind != KIND_STRING && scan->value == 0 && (value.name || !is_of_etcd)))
+    if (name.kind == KIND_STRING && !is_of_etcd)
+        name_key(json, name.string);
+    if (!name.name || (!value.name && !is_of_etcd))
+        return refuse_missing(json, object, name.name ? LOAD_VALUE : LOAD_KEY);
+    if (name.kind != KIND_STRING && !is_whole_number(json, name))
         return load_input_refuse(json->input,
-                                 JSON_NO_ROW ", or give --key-column and --value-column");
-    if (name.kind != KIND_STRING)
-        return load_input_refuse(json->input, "the key is no string; put quotes around it");
+                                 "the key is no string and no whole number; write it as a string");
     if (value.kind == KIND_NULL)
         return load_input_refuse(
             json->input,
@@ -258,11 +222,13 @@ static bool read_pair(struct load_json *json, const struct scan *scan,
     /* A pipe is written as it comes, so load_json_doubt() would be too late. */
     if (!json->has_etcd_value && source->is_pipe && source->encoding == ENCODING_UNSAID)
         return load_input_refuse(json->input, "the first key has no value, " KEYS_ONLY);
-    key = copy_of(name.string, name.size);
+    key = value_of(json, LOAD_KEY, name);
     row->items = room_new(sizeof(*row->items));
-    row->items[row->count++] = value_of(json, scan, value);
+    row->items[row->count++] = value_of(json, LOAD_VALUE, value);
     is_read = decode_pair(json, object, &key, row->items);
     row->key = (char *)key.data;
+    name_key(json, row->key);
+    json->has_keys = true;
     note_ignored(json, object);
     return is_read && (strlen(row->key) == key.size ||
                        load_input_refuse(json->input, "the key has a zero byte; remove that"));
@@ -270,51 +236,205 @@ static bool read_pair(struct load_json *json, const struct scan *scan,
 
 static bool read_of_view(struct load_json *json, struct json_values *row)
 {
-    const char *fault = json_read_loaded(json->object.data, &json->is_cut, row);
+    const char *fault = json_read_loaded(json->object.text.data, &json->is_cut, row);
 
+    if (row->key)
+        name_key(json, row->key);
     if (fault)
         return load_input_refuse(json->input, "%s", fault);
-    if (!row->key && json->has_keys && strstr(json->object.data, "\"reset\""))
+    if (!row->key && json->has_keys && strstr(json->object.text.data, "\"reset\""))
         json->restart = json->input->number;
     json->has_keys = json->has_keys || row->key;
     return row->key != NULL;
 }
 
-/* Whether the object has only what etcd writes around its keys. */
-static bool is_frame_of_etcd(const struct json_members *object)
+/* The same for a sound line with a key, which then is parsed only once. Leaves no fault. */
+static bool read_usual_view(struct load_json *json, struct json_values *row)
 {
-    size_t known = 1 + has(object, "more") + has(object, "count");
+    const struct text *text = &json->object.text;
 
-    return json_members_get(object, "header").kind == KIND_OBJECT && object->count == known;
+    if (json->object.seen.parts <= LOAD_PARTS_MAX && strlen(text->data) == text->size &&
+        !json_read_loaded(text->data, &json->is_cut, row) && row->key) {
+        name_key(json, row->key);
+        json->has_keys = true;
+        return true;
+    }
+    json_values_clear(row);
+    return false;
 }
 
-/* Returns whether the object has a row. */
-static bool read_object(struct load_json *json, const char *start, struct json_values *row)
+/* Whether the object has only what etcd writes around its keys. */
+static bool is_frame_of_etcd(const struct json_members *object, bool is_rest)
 {
-    struct scan scan = {0};
-    bool has_row = false;
-    struct json_members object;
-    bool has_key;
+    size_t known = has(object, "header") + has(object, "more") + has(object, "count") + is_rest;
 
-    if (!gather(json, start, &scan))
+    return (is_rest || json_members_get(object, "header").kind == KIND_OBJECT) &&
+           object->count == known;
+}
+
+/* Whether the object is just what a view has before or after its keys. */
+static bool is_frame_of_view(const struct json_members *object)
+{
+    const struct json_member cursor = json_members_get(object, "current");
+
+    if (json_members_get(object, "reset").kind == KIND_TRUE)
+        return object->count == 1;
+    return cursor.kind == KIND_STRING && strncmp(cursor.string, "w1", 2) == 0 &&
+           object->count == (has(object, "incomplete") ? 2 : 1);
+}
+
+static void note_keyless(struct load_json *json)
+{
+    if (json->keyless++ == 0)
+        json->keyless_line = json->input->number;
+}
+
+static bool read_members(struct load_json *json, const struct json_members *object, bool is_rest,
+                         struct json_values *row)
+{
+    const struct load_seen *seen = &json->object.seen;
+    bool has_key = has(object, json->input->source->names[LOAD_KEY]);
+    bool has_value = seen->spans[LOAD_VALUE].start > 0;
+
+    if (seen->has_values && has_value)
+        return refuse_or_flat(
+            json, "the row has both a value and the \"values\" of a view; remove one of them");
+    if (!has_key && is_frame_of_etcd(object, is_rest)) {
+        json->is_cut = json->is_cut || json_members_get(object, "more").kind == KIND_TRUE;
+        if (!is_rest && !strstr(json->object.text.data, "\"revision\""))
+            note_keyless(json);
         return false;
-    json->is_of_view = scan.is_of_view;
-    if (scan.is_of_view && scan.value > 0)
-        return load_input_refuse(
-            json->input,
-            "the row has both a value and the \"values\" of a view; remove one of them");
-    if (scan.is_of_view)
+    }
+    if (!has_key && !has_value && seen->has_marker) {
+        if (!is_frame_of_view(object))
+            note_keyless(json);
         return read_of_view(json, row);
-    if (!json_read_members(json->object.data, json->object.size, &object))
-        load_input_fail(json->input, ENOMEM);
-    has_key = has(&object, json->input->source->names[LOAD_KEY]);
-    if (!has_key && is_frame_of_etcd(&object))
-        json->is_cut = json->is_cut || json_members_get(&object, "more").kind == KIND_TRUE;
-    else if (!has_key && scan.value == 0 && (has(&object, "reset") || has(&object, "current")))
-        has_row = read_of_view(json, row);
-    else
-        has_row = read_pair(json, &scan, &object, row);
-    json_members_clear(&object);
+    }
+    return seen->has_values && has(object, "key") ? read_of_view(json, row)
+                                                  : read_pair(json, object, row);
+}
+
+/* Whether the object that was gathered is all of the input, and nothing in it hints at a row. */
+static bool is_flat_by_itself(struct load_json *json)
+{
+    const struct load_seen *seen = &json->object.seen;
+
+    return json->objects == 1 && json->place == IN_NOTHING && !json->input->source->has_names &&
+           !seen->spans[LOAD_KEY].start && !seen->spans[LOAD_VALUE].start &&
+           !(seen->is_like[LOAD_KEY] && seen->is_like[LOAD_VALUE]) && !seen->has_marker &&
+           !seen->has_table && (!seen->has_frame || seen->has_other) &&
+           load_input_peek(json->input, pass_blanks(json->input, 0)) == EOF;
+}
+
+/* An export of etcd whose header does not come first shows what it is only after its keys. */
+static bool has_early_kvs(const struct load_json *json)
+{
+    const struct load_seen *seen = &json->object.seen;
+
+    return json->place == IN_NOTHING && seen->has_kvs && !seen->has_other &&
+           (seen->has_header || strstr(json->object.text.data, "\"mod_revision\""));
+}
+
+/* The next byte is then the first one after the brace that began the object. */
+static void read_again(struct load_json *json)
+{
+    load_input_put_back(json->input, &json->object.text);
+    load_input_take(json->input);
+}
+
+/* The keys of etcd are read one by one. What stands before them may say that some are missing. */
+static void begin_kvs(struct load_json *json)
+{
+    struct json_members head;
+
+    json->place = IN_KVS;
+    text_add(&json->object.text, "]}");
+    if (load_object_parse(&json->object, &head) &&
+        json_members_get(&head, "more").kind == KIND_TRUE)
+        json->is_cut = true;
+    json_members_clear(&head);
+}
+
+/* Reads an object after its brace, or the rest of one after the keys of etcd. Returns whether it
+ * has a row. */
+static bool read_object(struct load_json *json, bool is_rest, struct json_values *row)
+{
+    struct load_object *object = &json->object;
+    enum load_stop stop =
+        load_object_gather(object, is_rest ? "{\"kvs\":[]" : "{",
+                           json->place == IN_NOTHING && !is_rest ? UNTIL_END : UNTIL_BRACE);
+    struct json_members members = {0};
+    bool has_row = false;
+
+    json->objects++;
+    if ((stop == STOP_END || stop == STOP_TOO_LONG) && !is_rest && has_early_kvs(json)) {
+        read_again(json);
+        stop = load_object_gather(object, "{", UNTIL_KVS);
+    }
+    if (stop == STOP_KVS)
+        begin_kvs(json);
+    if (stop == STOP_TOO_LONG)
+        refuse_or_flat(json, LOAD_TOO_LONG);
+    if (stop != STOP_END)
+        return false;
+    json->input->can_go_on = true;
+    json->is_of_view = object->seen.has_values;
+    if (is_flat_by_itself(json)) {
+        read_again(json);
+        json->is_flat = true;
+        json->is_of_view = false;
+        json->member = MEMBER_FIRST;
+        return false;
+    }
+    if (object->seen.has_values && !object->seen.spans[LOAD_VALUE].start &&
+        read_usual_view(json, row))
+        return true;
+    if (load_object_parse(object, &members))
+        has_row = read_members(json, &members, is_rest, row);
+    json_members_clear(&members);
+    return has_row;
+}
+
+static bool read_setting(struct load_json *json, struct json_member member, struct json_values *row)
+{
+    const struct load_source *source = json->input->source;
+    struct json_value key = copy_of(member.name, strlen(member.name));
+    bool is_read = source->encoding != ENCODING_BASE64_ALL || decode(&key, true);
+
+    row->key = (char *)key.data;
+    row->items = room_new(sizeof(*row->items));
+    row->items[row->count++] = value_of(json, LOAD_VALUE, member);
+    if (member.kind == KIND_NULL)
+        return load_input_refuse(json->input,
+                                 "the value is null; write \"\" for an empty one, or remove it");
+    if (source->encoding >= ENCODING_BASE64 && member.kind == KIND_STRING)
+        is_read = is_read && decode(row->items, false);
+    return (is_read && strlen(row->key) == key.size) || load_input_refuse(json->input, NOT_BASE64);
+}
+
+/* Reads the next member of a flat object. Returns whether there is one. */
+static bool read_member(struct load_json *json, struct json_values *row)
+{
+    struct load_input *input = json->input;
+    bool is_first = json->member == MEMBER_FIRST;
+    struct json_members members;
+    enum load_stop stop;
+    bool has_row;
+
+    while (load_object_is_blank(load_input_peek(input, 0)))
+        load_input_take(input);
+    input->number = input->lines + 1;
+    stop = load_object_gather(&json->object, "{", UNTIL_COMMA);
+    name_key(json, room_text(&json->object.name));
+    if (stop != STOP_COMMA && stop != STOP_END)
+        return load_input_refuse(input, "the value is longer than 16 MiB; split it");
+    input->can_go_on = true;
+    json->member = stop == STOP_COMMA ? MEMBER_NEXT : MEMBER_NONE;
+    has_row = load_object_parse(&json->object, &members) && members.count > 0 &&
+              read_setting(json, members.items[0], row);
+    if (!has_row && (!is_first || stop == STOP_COMMA))
+        load_input_refuse(input, "bad JSON: there is a comma too many; remove it");
+    json_members_clear(&members);
     return has_row;
 }
 
@@ -329,50 +449,85 @@ static int take_mark(struct load_json *json)
             load_input_take(input);
         input->number = input->lines + 1;
         byte = load_input_take(input);
-    } while (is_blank(byte) || (byte == ',' && json->place != IN_NOTHING));
+    } while (load_object_is_blank(byte) || (byte == ',' && json->place != IN_NOTHING));
     return byte;
+}
+
+/* A file that is one such object was hardly meant to load nothing. */
+static void finish(struct load_json *json)
+{
+    json->input->row = 0;
+    if (json->place != IN_NOTHING) {
+        load_input_refuse(json->input,
+                          "the array has no end, so the file is cut short; export it again");
+    } else if (json->objects == 1 && json->keyless == 1) {
+        json->input->number = json->keyless_line;
+        refuse_or_flat(json, "the object looks like the frame of a view or of an export of etcd, "
+                             "which has no key");
+    }
 }
 
 bool load_json_next(struct load_json *json, struct json_values *row)
 {
+    struct load_input *input = json->input;
     bool has_row = false;
 
-    while (!has_row && !json->input->fault[0]) {
-        int byte = take_mark(json);
+    while (!has_row && !input->fault[0]) {
+        int byte = json->member == MEMBER_NONE ? take_mark(json) : 0;
 
-        if (byte == EOF)
-            return json->place != IN_NOTHING &&
-                   load_input_refuse(
-                       json->input,
-                       "the array has no end, so the file is cut short; export it again");
-        if (byte == '{') {
-            has_row = read_object(json, "{", row);
+        input->row = json->rows + 1;
+        input->key[0] = '\0';
+        input->can_go_on = false;
+        if (json->member != MEMBER_NONE) {
+            has_row = read_member(json, row);
+        } else if (byte == EOF) {
+            finish(json);
+            return false;
+        } else if (byte == '{' && json->is_flat) {
+            json->member = MEMBER_FIRST;
+        } else if (byte == '{') {
+            has_row = read_object(json, false, row);
         } else if (byte == '[' && json->place == IN_NOTHING) {
             json->place = IN_ARRAY;
         } else if (byte == ']' && json->place == IN_ARRAY) {
             json->place = IN_NOTHING;
         } else if (byte == ']' && json->place == IN_KVS) {
             json->place = IN_NOTHING; /* The rest of the frame says whether keys are missing. */
-            has_row = read_object(json, "{\"header\":{}", row);
+            has_row = read_object(json, true, row);
         } else {
-            load_input_refuse(json->input, JSON_NO_ROW);
+            load_input_refuse(input,
+                              "text stands where an object of JSON must begin; remove it, or "
+                              "write a row such as {\"key\":\"k\",\"value\":\"v\"}");
         }
     }
+    json->rows++;
     return has_row;
 }
 
 const char *load_json_doubt(const struct load_json *json)
 {
+    const struct load_likeness *likeness = json->likeness;
+    bool has_odd_keys = is_like_base64(json, LOAD_KEY);
+
     if (json->input->source->encoding != ENCODING_UNSAID)
         return NULL;
     if (json->has_etcd_key && !json->has_etcd_value)
         return "no key has a value, " KEYS_ONLY;
-    if (json->has_padding && json->like_base64 == json->plain)
-        return "all values look like base64; " SAY_ENCODING;
-    return NULL;
+    if (!is_like_base64(json, LOAD_VALUE))
+        return NULL;
+    if (has_odd_keys && (likeness[LOAD_KEY].has_padding || likeness[LOAD_VALUE].has_padding))
+        return "all keys and values look like base64; give --encoding base64-all to decode both, "
+               "as "
+               "for etcd, or --encoding text";
+    return likeness[LOAD_VALUE].has_padding ? "all values look like base64; " SAY_ENCODING : NULL;
+}
+
+bool load_json_left_base64(const struct load_json *json)
+{
+    return json->input->source->encoding == ENCODING_BASE64 && is_like_base64(json, LOAD_KEY);
 }
 
 void load_json_clear(struct load_json *json)
 {
-    text_clear(&json->object);
+    load_object_clear(&json->object);
 }

@@ -1,28 +1,40 @@
 /*
  * Reads keys and values from JSON: objects one after the other or in an array, the lines of a view,
- * and the exports of etcd and Consul. It holds one object at a time, so a file may have any size.
+ * the exports of etcd and Consul, and flat objects of settings. It holds one object or setting at a
+ * time, so a file may have any size.
  */
 #ifndef CMD_LOAD_JSON_H
 #define CMD_LOAD_JSON_H
 
 #include "cmd/answers/json.h"
-#include "cmd/verbs/load_input.h"
+#include "cmd/verbs/load_object.h"
 
-/* Set input, and leave the rest zero. */
+#define LOAD_OR_FLAT "; to load each member of an object as a key, give --format object"
+
+/* Set input and object.input, and leave the rest zero. */
 struct load_json {
     struct load_input *input;
     bool is_of_view;    /* The last row was. */
     bool is_cut;        /* A view has begun and not ended, or etcd had more keys. */
     uint64_t restart;   /* The last line `reset` that follows keys; or 0. */
     uint64_t of_consul; /* Rows that were taken for Consul's by their looks. */
+    uint64_t keyless; /* Objects that were taken for the frame of a view or export, but are odd, */
+    uint64_t keyless_line; /* and where the first is. */
+    bool is_flat;          /* Each member is a row. The caller may set this. */
 
     /* The rest belongs to load_json.c. */
     enum { IN_NOTHING, IN_ARRAY, IN_KVS } place;
-    struct text object;
+    enum { MEMBER_NONE, MEMBER_FIRST, MEMBER_NEXT } member; /* What follows in a flat object. */
+    struct load_object object;
+    uint64_t objects;
+    uint64_t rows;
     bool has_keys;
-    uint64_t plain;       /* Rows that were taken as text, */
-    uint64_t like_base64; /* and those of them whose value is also base64 of some text. */
-    bool has_padding;     /* One of these ends with =. */
+    bool has_plain; /* A row was taken as text. */
+    struct load_likeness {
+        bool has_other;       /* One is surely no base64. */
+        bool has_text;        /* One is base64 of text, and is no word itself. */
+        bool has_padding;     /* One ends with =. */
+    } likeness[LOAD_COLUMNS]; /* Of the keys and values that were not decoded. */
     bool has_etcd_key;
     bool has_etcd_value;
 };
@@ -35,6 +47,9 @@ bool load_json_next(struct load_json *json, struct json_values *row);
 
 /* After the last row: what makes the rows doubtful as a whole, or NULL. */
 const char *load_json_doubt(const struct load_json *json);
+
+/* After the last row: whether only the values were decoded, though all keys look like base64. */
+bool load_json_left_base64(const struct load_json *json);
 
 void load_json_clear(struct load_json *json);
 

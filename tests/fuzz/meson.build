@@ -11,6 +11,11 @@ fuzzers = {
       '../../cmd/base/input.c', '../../cmd/base/text.c', '../../cmd/base/text_file.c',
       '../../cmd/base/journal.c', '../../cmd/base/output.c', '../../cmd/base/ticker.c',
       '../../cmd/base/units.c']),
+  'load': not get_option('fuzz') ? cmd_internal : declare_dependency(dependencies: [node_internal, jansson],
+    sources: ['../../cmd/verbs/load_blanks.c', '../../cmd/verbs/load_csv.c', '../../cmd/verbs/load_env.c',
+      '../../cmd/verbs/load_file.c', '../../cmd/verbs/load_input.c', '../../cmd/verbs/load_json.c',
+      '../../cmd/verbs/load_object.c', '../../cmd/answers/json_read.c', '../../cmd/args/when.c',
+      '../../cmd/base/allocate.c']),
 }
 
 foreach name, dependency : fuzzers

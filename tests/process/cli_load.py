@@ -7,8 +7,10 @@ usage: cli_load.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 import base64
 import contextlib
 import gzip
+import itertools
 import json
 import random
+import re
 import subprocess
 import sys
 import unittest
@@ -20,6 +22,14 @@ from fixture import GOSSIP, NO, NO_NODE, OK, CommandFixture, Connection, gossip,
 def line_of(key, *values, **more):
     values = [{"data_base64": base64.b64encode(value).decode(), **more} for value in values]
     return json.dumps({"key": key, "values": values}).encode() + b"\n"
+
+
+def b64(data):
+    return base64.b64encode(data).decode()
+
+
+def etcd_rows(pairs):
+    return [{"key": b64(key), "mod_revision": 2, "value": b64(value)} for key, value in pairs]
 
 
 class LoadTest(CommandFixture):
@@ -50,6 +60,139 @@ class LoadTest(CommandFixture):
         self.assertEqual((result.code, result.out), (OK, out or result.out), result)
         for part in parts:
             self.assertEqual(result.err.count(part), 1, result)
+
+    def loads(self, data, expected, *options, pipe=False):
+        """The data gives just these values, under a prefix of its own. Returns the result."""
+        self.loaded = getattr(self, "loaded", 0) + 1
+        prefix = f"{self.loaded}/"
+        options = (*options, "--prefix", prefix)
+        result = gossip("load", "--dir", self.directory, *options, "-", stdin=data) if pipe else self.load(data, *options)
+        self.assertEqual(result.code, OK, (data[:200], result))
+        self.assertEqual({key[len(prefix):]: values for key, values in self.held().items() if key.startswith(prefix)},
+                         {key: [value] for key, value in expected.items()}, data[:200])
+        return result
+
+    def test_advice_works(self):
+        self.begin()
+        texts, binary = {"app/host": b"db.internal", "app/port": b"5432"}, {"app/rules": gzip.compress(b"x", mtime=0)}
+        consul = [{"key": key, "value": b64(value)} for key, value in (texts | binary).items()]
+        etcd = [{"key": b64(key.encode()), "value": b64(value)} for key, value in texts.items()]
+        columns, flat = "--key-column id --value-column price", "--format object"
+        for data, given, advice, expected in (
+                (consul, "", "--encoding base64", texts | binary), (etcd, "", "--encoding base64-all", texts),
+                ([{"key": "a", "value": "Mi41MA=="}], "", "--encoding text", {"a": b"Mi41MA=="}),
+                ([{"key": "a", "flags": 0, "value": "test"}], "", "--encoding text", {"a": b"test"}),
+                ([{"key": "YQ==", "mod_revision": 2, "value": "MQ=="}], "", "--encoding base64", {"a": b"1"}),
+                ({"header": {}, "kvs": [{"key": "YQ=="}]}, "", "--encoding base64", {"a": b""}),
+                ([{"key": "a", "value": "x y"}], "--encoding base64", "--encoding text", {"a": b"x y"}),
+                ([{"id": 2**53 + 1, "price": 2}, {"id": -7, "price": 3}], "", columns, {str(2**53 + 1): b"2", "-7": b"3"}),
+                ({"current": "v2", "host": "h"}, "", flat, {"current": b"v2", "host": b"h"}),
+                ({"reset": False}, "", flat, {"reset": b"false"}), ({"header": {"a": 1}}, "", flat, {"header": b'{"a": 1}'}),
+                ({"key": "k", "host": "h"}, "", flat, {"key": b"k", "host": b"h"}),
+                ({"hosts": [{"a": 1}]}, "", flat, {"hosts": b'[{"a": 1}]'}),
+                ({"host": "h"}, "--key-column id", flat, {"host": b"h"}),
+                (b'{"a":1}\n{"b":2}\n', "", flat, {"a": b"1", "b": b"2"}),
+                (b"# It's a comment.\n" * 30 + b"export A=1,2\n", "", "--format env", {"A": b"1,2"}),
+                (b"A=1\n", "--no-header", "--format env", {"A": b"1"}), (b"a;1\nb;2\n", "", "--no-header", {"a": b"1", "b": b"2"}),
+                (b"id,n,price\na,1,2\n", "", columns, {"a": b"2"}),
+                (b"Prices, new\nid;price\na;2\n", "--key-column di --value-column price", "--key-column id", {"a": b"2"})):
+            data = data if isinstance(data, bytes) else json.dumps(data).encode()
+            result = self.load(data, *given.split())
+            self.check(result, NO, b"", "nothing was written")
+            for option, value in re.findall(r"(--\S+) ?([^-\s]\S*)?", advice):
+                self.assertRegex(result.err, f'(?s)"{value}".*{option}' if "column" in option else f"{option} ?{value}")
+            self.loads(data, expected, *(columns if advice == "--key-column id" else advice).split())
+        self.warned(self.load(json.dumps(etcd).encode(), "--encoding", "base64", "--check"), "all keys", "base64-all")
+        self.assertEqual(self.loads(json.dumps(consul).encode(), texts | binary, "--encoding", "base64").err, "")
+        for values in ("true", "8080", "dGVzdA=="), ("", b64(bytes(range(200, 232)))):
+            self.loads(json.dumps([{"key": f"k{i}", "value": value} for i, value in enumerate(values)]).encode(),
+                       {f"k{i}": value.encode() for i, value in enumerate(values)})
+
+    def test_a_table_of_three_columns_needs_a_header(self):
+        self.begin()
+        for options in [], ["--no-header"]:
+            result = self.load(b"a,1,x\nb,2,y\n", *options)
+            self.check(result, NO, b"", "needs a header")
+            self.assertNotRegex(result.err, "quotes|give --no-header")
+        self.loads(b"key,value,note\na,1,x\nb,2,y\n", {"a": b"1", "b": b"2"})
+        self.check(self.load(b"a,1\nb,2,5\n", "--no-header"), NO, b"", "put quotes")
+        self.check(self.load(b"---\n# Shop\nhost: h\ntags:\n  - a, b\n"), NO, b"", ["YAML", "yq . FILE"])
+
+    def test_flat_objects(self):
+        self.begin()
+        text = '\ufeff{\r\n "gr\\u00f6\\u00dfe": 2.50 ,"a,}": "$x\\n", "values": [1, 2], "db": {"key": "k"}, "header": true}\r\n'
+        for pipe in False, True:
+            self.loads(text.encode(), {"größe": b"2.50", "a,}": b"$x\n", "values": b"[1, 2]", "db": b'{"key": "k"}',
+                                       "header": b"true"}, pipe=pipe)
+        self.loads(b'{"header":"Hello","count":3}', {"header": b"Hello", "count": b"3"})
+        self.loads(b'{"key":"a","value":"b","host":"h"}', {"a": b"b"})
+        self.loads(b'{"kvs":[{"mod_revision":1}],"header":{},"key":"a","value":"b"}', {"a": b"b"})
+        self.warned(self.loads(b'{"a":1,\n"a":2}', {"a": b"2"}), "comes again at line 2")
+        self.warned(self.loads(b'{"key":"a","value":1}\n{"current":"v2","host":"h"}', {"a": b"1"}), "line 2: left out 1")
+        self.assertEqual(self.loads(b'{"current":"w1"}', {}).err, "")
+        self.warned(self.load(json.dumps({f"k{i}": "" for i in range(34000)}).encode(), "--check"), "34000 new")
+        for text, words in ((b'{"a":1,\n"b":null}', 'line 2: row 2, key "b": the value is null'), (b'{"a":1,}', "comma"),
+                            (b'{"a":1,\n\n"b":NaN}', "line 3:"), (b'{"a":1', "ends inside"), (b'{"":1}', "empty"),
+                            (b'// Shop\n{"a":1}', "no comments"), (b'{// Shop\n"a":1}', "remove comments")):
+            self.check(self.load(text), NO, b"", [words, "nothing was written"])
+
+    def test_settings_in_lines(self):
+        self.begin()
+        text = ("\ufeff# Shop\n\nexport A=1\n  B = two words  # Why\nC=#fff\nD=\nE= # None\nF='$A \\n \" # x' # y\n"
+                'G="a\\"b\\\\ ${A}\\n"\nH="one\n# two"\nexport=u?a=b#c\nI=it\'s')
+        for end in "\n", "\r\n", "\r":
+            result = self.loads(text.replace("\n", end).encode(), {
+                "A": b"1", "B": b"two words", "C": b"#fff", "D": b"", "E": b"", "F": b'$A \\n " # x', "G": b'a"b\\ ${A}\\n',
+                "H": b"one\n# two", "export": b"u?a=b#c", "I": b"it's"}, "--format", "env", pipe=end == "\r")
+            self.warned(result, "line 9: nothing is expanded")
+        for bad, words in (b"B", "no setting"), (b'B="x\nC=1', "not closed"), (b'B="x"y', "text follows"), (b"B=\xe4", "UTF-8"):
+            self.check(self.load(b"A=1\n" + bad, "--format", "env"), NO, b"", ["line 2:", words, "nothing was written"])
+
+    def test_blanks_around_keys(self):
+        self.begin()
+        for pipe in False, True:
+            self.warned(self.loads(b'key,value\na,0\nb ,1\n" c",2\nb ,3\n', {"a": b"0", "b": b"3", "c": b"2"}, pipe=pipe),
+                        "blanks around 3 keys, first in line 3")
+        rows = b"".join(b"k%d,1\n" % i for i in range(200))
+        for text in b"key,value\na,1\n" + rows + b"a ,2\n", b"key,value\n a,1\n" + rows + b"a,2\n":
+            for result in self.load(text), gossip("load", "--dir", self.directory, "--check", "-", stdin=text):
+                self.check(result, NO, b"", ["line 203:", "line 2;", "nothing was written"])
+
+    def test_refusals_name_and_count_rows(self):
+        self.begin()
+        for key, value, words in ((b"/logo", b"x" * 65537, "--payload-max"), (b"/logo", b"x" * 1000001, "no node takes"),
+                                  (b"/logo" * 60, b"", "too long"), (b"/logo\xff", b"", "no text")):
+            rows = etcd_rows([(b"a", b"x" * 65536), (key, value), (b"b", b""), (key + b"2", value)])
+            self.check(self.load(json.dumps({"header": {}, "kvs": rows}).encode()), NO, b"",
+                       ['line 1: row 2, key "/logo', words, "; 2 rows have this fault"])
+        self.check(self.load(b"key,value\na,1\nb,1,2\nc\nd,1,2,3\ne,1,2\n"), NO, b"", ["line 3:", "; 3 rows have"])
+        self.check(self.load(b"key,value\n" + b"k" * 250 + b",1\n", "--prefix", "1234567"), NO, b"", "with the prefix")
+        for value, words in (("5,", "last comma"), ("NaN", "'NaN'"), ("1e400", "overflow"), ('{"a":1,"a":2}', "duplicate"),
+                             ('5,"n":"\\ud83d"', "surrogate"), (str([1] * 110000), "100000 parts")):
+            for row in '{"key":"k","value":%s}', '{"key":"k","values":[],"x":%s}':
+                self.check(self.load((row % value).encode()), NO, b"", ["row 1", words])
+        self.assertEqual(self.held(), {})
+        piped = json.dumps([{"key": "a", "value": 1}, {"key": "b", "value": "x" * 65537}]).encode()
+        self.check(gossip("load", "--dir", self.directory, "-", stdin=piped), NO, b"", 'row 2, key "b"')
+        self.loads(b'{"key":"a","gr\\u00f6\\u00dfe":42}', {"a": b"42"}, "--value-column", "größe")
+
+    def test_an_export_of_etcd_in_any_order(self):
+        self.begin()
+        members = {"header": {"revision": 2}, "kvs": etcd_rows([(b"a", b"1"), (b"b", b"2")]), "more": True}
+        for order in itertools.permutations(members):
+            text = json.dumps({name: members[name] for name in order}, indent=1).encode()
+            self.warned(self.loads(text, {"a": b"1", "b": b"2"}, pipe=order[0] == "kvs"), "keys may be missing")
+        large = {"kvs": etcd_rows((b"%d" % i, b"x" * 60000) for i in range(220)), "header": {}}
+        self.warned(self.load(json.dumps(large).encode(), "--check"), "220 new")
+
+    def test_short_rows_are_named(self):
+        self.begin()
+        for text, line, count in ((b"key,value,note\npen,2.50,x\nlamp,19", 3, 1), (b"key,value,note\nink;10,5\nTotal,1\n", 2, 2),
+                                  (b"key,value,note\npen,2,first\nsecond, third\n", 3, 1),
+                                  (b"key,value,note,\nlamp,19,\nink,3,new,\n", 2, 1),
+                                  (b"key,value,note,\nink,3,new,\nlamp,19,\n", 3, 1)):
+            self.warned(self.load(text), f"line {line}: the row has fewer cells than the header ({count} in all)")
+        self.loads(b'"Prices\n' + b"words\n" * 30 + b"key,value\na,1\n", {"a": b"1"})
 
     def test_rows_must_fit_the_header(self):
         self.begin()
@@ -127,7 +270,7 @@ class LoadTest(CommandFixture):
         either = [{"key": "c", "flags": 0, "value": "test"}]
         for rows, words in ((either, "--encoding"), (kvs, "--encoding"), (consul + plain, "--encoding"),
                             ([{"key": "c", "value": "Mi41MA=="}], "--encoding"), ({**etcd, "kvs": kvs[1:]}, "--keys-only"),
-                            ([{"key": "c", "value": None}], "null"), ([{"key": 1, "value": ""}], "no string"),
+                            ([{"key": "c", "value": None}], "null"), ([{"key": 1.5, "value": ""}], "no string"),
                             ([{"key": "c"}], "--value-column"), ({**etcd, "kvs": [{"key": "YQBi"}]}, "zero byte")):
             self.check(self.load(json.dumps(rows).encode()), NO, b"", [words, "nothing was written"])
         self.check(self.load(json.dumps(plain, indent=1).encode()[:-1]), NO, b"", ["line 10:", "cut short"])
@@ -272,11 +415,11 @@ class LoadTest(CommandFixture):
         node = self.begin()
         csv, view = b"key,value\n" + b"k,v\n" * 1999, line_of("k", b"v") * 2000
         for start, bad, words in (
-                (csv, b"k,1,5", "too many"), (csv, b"k", "too few"), (csv, b",v", "empty"), (csv, b"k ,v", "blank"),
+                (csv, b"k,1,5", "too many"), (csv, b"k", "too few"), (csv, b",v", "empty"), (csv, b"k ,v", "blanks"),
                 (csv, b'k,"v\nk,v\n', "quote"), (csv, b'k,"v"v', "quote"), (csv, b"k,\xe4", "UTF-8"),
                 (csv, b"k," + b"v" * 65537, "--payload-max"), (csv, b"k," + b"v" * 1000001, "no node takes"),
                 (csv, b"k" * (17 << 20), "16 MiB"), (view, b'{"key":"k"', "no whole line"),
-                (view, b'{"key":"k","values":[' + b"{}," * 200000 + b"{}]}", "no whole line"),
+                (view, b'{"key":"k","values":[' + b"{}," * 200000 + b"{}]}", "100000 parts"),
                 (view, b'{"key":"k","values":[{"data":null}]}', "no data"), (view, line_of("k\0", b""), "zero"),
                 (view, line_of("k", b"", ttl_ms=-1), "ttl_ms"), (b"", b"a,1\nb,2\n", "--no-header"),
                 (b"", b"key,value,Value\n", "same name"), (b"", "key,value".encode("utf-16"), "UTF-16"),

@@ -1,0 +1,27 @@
+/*
+ * Reads lines of NAME=value, as a .env file has them. Nothing in a value is expanded.
+ */
+#ifndef CMD_LOAD_ENV_H
+#define CMD_LOAD_ENV_H
+
+#include "cmd/answers/json.h"
+#include "cmd/verbs/load_input.h"
+
+/* Set input, and leave the rest zero. */
+struct load_env {
+    struct load_input *input;
+    uint64_t escape; /* The first setting with \n in double quotes; or 0. */
+
+    /* The rest belongs to load_env.c. */
+    struct text line;
+    struct text value;
+};
+
+/* Whether a line begins with a name and =. */
+bool load_env_is_setting(const char *line);
+
+/* Reads the next row into an empty one. Returns false at the end, or with a fault. */
+bool load_env_next(struct load_env *env, struct json_values *row);
+void load_env_clear(struct load_env *env);
+
+#endif
