@@ -115,6 +115,9 @@ static void test_reads(void **state)
     write_three();
     assert_int_equal(gossip_event_get(node, (struct gossip_dot){gossip_self(node), 3}, NULL), 0);
     assert_int_equal(gossip_event_after(node, 2, NULL), 1);
+    assert_int_equal(gossip_event_key(node, (struct gossip_dot){gossip_self(node), 1}, NULL), 0);
+    assert_int_equal(gossip_event_key(node, (struct gossip_dot){gossip_self(node), 3}, NULL), 1);
+    assert_int_equal(gossip_held(node, NULL, 0), 0);
     assert_int_equal(gossip_author_find(node, "a", 1, NULL), GOSSIP_OK);
     assert_int_equal(gossip_verify(node, NULL, NULL, NULL), GOSSIP_OK);
     assert_int_equal(gossip_log_open(node, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);

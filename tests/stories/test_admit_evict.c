@@ -175,6 +175,7 @@ static void only_the_named_stranger_is_admitted(struct story *story)
     gossip->node->lasting.start.refused = (struct strangers){
         {{.key = {1, [31] = 1}, .name = "a"}, {.key = {1, [31] = 2}, .name = "b", .expiry = GUEST}},
         2};
+    assert_int_equal(gossip_stranger_get(gossip, 1, NULL), GOSSIP_OK);
     assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
     key[31] = 2;
     assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_OK);

@@ -174,6 +174,7 @@ static void who_has_what(struct story *story)
     assert_int_equal(member_of(world, 0, 2).hold, GOSSIP_HOLD_LACKS);
     assert_int_equal(member_of(world, 0, 3).hold, GOSSIP_HOLD_NONE);
     assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 1), &since_ms), 0);
+    assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 2), NULL), 1);
     assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 2), &since_ms), 1);
     assert_int_equal(gossip_event_get(gossip, (struct gossip_dot){0, 2}, &event), GOSSIP_OK);
     assert_int_equal(since_ms, event.time_ms);

@@ -136,7 +136,7 @@ static size_t alarms(struct world *world, unsigned node)
     size_t count = 0;
 
     while (gossip_alarm_get(world_gossip(world, node), count, &record) == GOSSIP_OK)
-        count++;
+        assert_int_equal(gossip_alarm_get(world_gossip(world, node), count++, NULL), GOSSIP_OK);
     return count;
 }
 

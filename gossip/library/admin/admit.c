@@ -138,7 +138,8 @@ int gossip_stranger_get(const struct gossip *gossip, size_t index,
                         struct gossip_stranger *ret_stranger)
 {
     const struct stranger *stranger = find_stranger(gossip->node, index);
-    struct gossip_stranger shown = {.size = ret_stranger->size};
+    struct gossip_stranger shown = {.size =
+                                        ret_stranger != NULL ? ret_stranger->size : sizeof(shown)};
 
     if (shown.size < STRANGER_LEAST)
         return GOSSIP_ERR_INVALID;
@@ -148,7 +149,8 @@ int gossip_stranger_get(const struct gossip *gossip, size_t index,
     shown.name = stranger->name;
     shown.address = stranger->address;
     shown.heard_ms = gossip->node->now_ms - stranger->heard_ms;
-    options_write(ret_stranger, &shown, sizeof(shown));
+    if (ret_stranger != NULL)
+        options_write(ret_stranger, &shown, sizeof(shown));
     return GOSSIP_OK;
 }
 

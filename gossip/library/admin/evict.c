@@ -349,7 +349,8 @@ int gossip_alarm_get(const struct gossip *gossip, size_t index, struct gossip_si
 
     if (record == NULL)
         return GOSSIP_ERR_NOT_FOUND;
-    *ret_record = (struct gossip_signed){record->type, record->id, record->bytes, record->size};
+    if (ret_record != NULL)
+        *ret_record = (struct gossip_signed){record->type, record->id, record->bytes, record->size};
     return GOSSIP_OK;
 }
 

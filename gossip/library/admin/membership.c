@@ -103,7 +103,8 @@ int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret
     }
     if (error < 0 || oldest_ms == UINT64_MAX)
         return error < 0 ? error : 0;
-    *ret_time_ms = oldest_ms;
+    if (ret_time_ms != NULL)
+        *ret_time_ms = oldest_ms;
     return 1;
 }
 

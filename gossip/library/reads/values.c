@@ -490,11 +490,12 @@ int gossip_event_key(struct gossip *gossip, struct gossip_dot dot,
 {
     struct event_copy other = {0};
     const struct event_copy *copy;
+    char unwanted[GOSSIP_VALUE_KEY_MAX + 1];
     struct frame frame;
     int result = event_frame_read(gossip, dot, &other, &copy, &frame);
 
     if (result >= 0)
-        result = frame_copy_key(&frame, ret_key);
+        result = frame_copy_key(&frame, ret_key != NULL ? ret_key : unwanted);
     event_copy_clear(&other);
     return result;
 }
