@@ -5,6 +5,7 @@ usage: lab_verdicts.py GOSSIP EXAMPLES [NAME]...    EXAMPLES is the directory of
                                                     tests
 """
 
+import json
 import os
 import re
 
@@ -50,6 +51,16 @@ class VerdictTest(labs.LabTest):
             with self.subTest(script=script):
                 self.assertIn("note: " + note, self.lab("run", self.write("nodes 3\n" + script), code=NO)[0])
                 self.play("nodes 3\n" + script.replace(*change))
+        for script, end, change in (
+                ('nodes 3\nat 5s kill n1 for 20s\nput n2 "k" "v"\nexpect converged within 30s\nbackup n1\n',
+                 "as in `expect converged n2 n3`", ("converged", "converged n2 n3")),
+                ("nodes 3\n" + outage + "backup n3\n", "as in `expect converged n1 n2`", ("30s", "10s")),
+                ("nodes 2\nat 5s partition n1 | n2\nkill n2 for 2m\nexpect member n2 alive on n1 within 5m\n",
+                 "a time that ends before that", ("5m", "1m"))):
+            with self.subTest(script=script):
+                checks = json.loads(self.lab("run", self.write(script), "--json", code=NO)[0])["checks"]
+                self.assertEqual([check["note"][-len(end):] for check in checks if "note" in check], [end])
+                self.play(script.replace(*change))
         for last in "at 1m expect member n3 silent\n", "expect events n1 7\n":
             self.assertNotIn("has waited", self.lab("run", self.write("nodes 3\n" + outage + last), code=NO)[0])
 

@@ -248,6 +248,8 @@ static void add_check(const struct check *check, struct text *text)
     add_parts("witness", &check->witness, "\n", text);
     if (check->without.size > 0)
         add_parts("without", &check->without, " ", text);
+    if (check->advice[0])
+        json_put_string(text, "note", check->advice);
     json_close(text);
 }
 

@@ -27,6 +27,26 @@ struct check *play_add_check(struct play *play, unsigned line)
     return check;
 }
 
+/* Ends an advice with a check that leaves these nodes out. */
+static void advise_others(const struct play *play, struct node_set nodes, struct check *check)
+{
+    enum { NAMES_MAX = 2 };
+    struct node_set others = node_set_without(node_set_below(play->script->node_count), nodes);
+    struct text names = {0};
+    size_t size = strlen(check->advice);
+
+    for (unsigned i = 0, named = 0; i < play->script->node_count && named < NAMES_MAX; i++) {
+        if (node_set_has(&others, i)) {
+            text_print(&names, " %s", play->script->nodes[i].name);
+            named++;
+        }
+    }
+    if (names.size > 0)
+        snprintf(check->advice + size, sizeof(check->advice) - size,
+                 ", or name the others, as in `expect converged%s`", names.data);
+    text_clear(&names);
+}
+
 void play_advise(const struct play *play, struct check *check)
 {
     const struct statement *statement = script_statement_in(play->script, check->line);
@@ -38,23 +58,27 @@ void play_advise(const struct play *play, struct check *check)
         back = node_set_common(back, statement->is_all
                                          ? statement->others
                                          : node_set_union(statement->nodes, statement->others));
-    if (statement->kind == STATEMENT_EXPECT && !node_set_is_empty(play->asked.held_for))
+    if (statement->kind == STATEMENT_EXPECT && !node_set_is_empty(play->asked.held_for)) {
         snprintf(check->advice, sizeof(check->advice),
-                 "it held without %s, but `within` waits for a node that comes back; to leave "
-                 "that node out, name the others, as in `expect converged n1 n2`",
+                 "it held without %s, but `within` waits for a node that comes back; give it a "
+                 "time that ends before that",
                  play->script->nodes[node_set_first(&play->asked.held_for)].name);
-    else if (!node_set_is_empty(back))
+        if (!statement_has(statement, TRAIT_OF_MEMBERS))
+            advise_others(play, play->asked.held_for, check);
+    } else if (!node_set_is_empty(back)) {
         snprintf(check->advice, sizeof(check->advice),
-                 "line %u has waited until %s was back; to go on while that node is down, name the "
-                 "others there, as in `expect converged n1 n2`",
+                 "line %u has waited until %s was back; to go on while that node is down, give "
+                 "`within` there a time that ends before its return",
                  play->for_return.line, play->script->nodes[node_set_first(&back)].name);
-    else if (play->for_writes.line > 0 && play->written == play->written_then &&
-             statement->kind == STATEMENT_EXPECT && !statement_has(statement, TRAIT_OF_MEMBERS))
+        advise_others(play, play->for_return.nodes, check);
+    } else if (play->for_writes.line > 0 && play->written == play->written_then &&
+               statement->kind == STATEMENT_EXPECT && !statement_has(statement, TRAIT_OF_MEMBERS)) {
         snprintf(check->advice, sizeof(check->advice),
                  "line %u has waited for the writes of %s, so they could spread; to end the node "
                  "at once, begin that line with `at +0s`",
                  play->for_writes.line,
                  play->script->nodes[node_set_first(&play->for_writes.nodes)].name);
+    }
 }
 
 void play_require(struct play *play, unsigned line, bool is_done)

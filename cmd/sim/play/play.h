@@ -20,7 +20,7 @@ struct check {
     uint64_t took_ms;     /* How long it was waited for. */
     struct text witness;  /* Lines that say what was seen; empty if it passed. */
     struct text without;  /* The names of the nodes that its star left out, with blanks between. */
-    char advice[256];     /* How the script's timing may explain a failure; or empty. */
+    char advice[320];     /* How the script's timing may explain a failure; or empty. */
 };
 
 struct outcome {
