@@ -77,6 +77,26 @@ for number in signal.SIGPIPE, signal.SIGXFSZ:
 os.execv(os.path.join(os.path.dirname(importlib.util.find_spec("gossip_node").origin), "gossip"), sys.argv)
 """
 
+# Lets the libmicrohttpd in argv[1] start, answer one request and stop. Prints the answer's status.
+SERVE_ONCE = """
+import socket, sys
+from ctypes import CDLL, CFUNCTYPE, c_int, c_size_t, c_void_p
+NO_LISTEN_SOCKET = 256
+http = CDLL(sys.argv[1])
+http.MHD_start_daemon.restype = http.MHD_create_response_from_buffer.restype = c_void_p
+response = c_void_p(http.MHD_create_response_from_buffer(c_size_t(0), None, 0))
+answer = CFUNCTYPE(c_int, c_void_p, c_void_p)(
+    lambda _, connection: http.MHD_queue_response(c_void_p(connection), 200, response))
+daemon = c_void_p(http.MHD_start_daemon(NO_LISTEN_SOCKET, 0, None, None, answer, None, 0))
+client, server = socket.socketpair()
+client.sendall(b"GET / HTTP/1.0\\r\\n\\r\\n")
+http.MHD_add_connection(daemon, server.detach(), socket.AF_UNIX.to_bytes(2, sys.byteorder), 2)
+for _ in range(10):
+    http.MHD_run(daemon)
+http.MHD_stop_daemon(daemon)
+print(client.recv(100, socket.MSG_DONTWAIT).split()[1].decode())
+"""
+
 Settings = Mapping[str, str | list[str]] | None
 
 
@@ -109,14 +129,17 @@ def output(*words: str | Path) -> str:
     return subprocess.run(words, capture_output=True, text=True, check=False).stdout
 
 
-def replace_tls(http: Path) -> Path | None:
+def without_tls(http: Path, place: Path) -> Path | None:
     """Debian's libmicrohttpd needs GnuTLS, which is larger than all of gossip, though a node serves
-    no TLS. A build without it would need a download. So this links it to a library in which starting
-    and ending GnuTLS do nothing, and any other call aborts. Returns that library."""
+    no TLS. A build without it would need a download. So this links a copy to a stand-in, in which
+    starting and ending GnuTLS do nothing, and any other call aborts. Returns the copy, with NO_TLS
+    beside it; or None if it needs other libraries too, or does not serve with the stand-in."""
+    needed = [name for name in output("patchelf", "--print-needed", http).split() if not OF_SYSTEM.match(name)]
     symbols = re.findall(r" U (gnutls_\w+)@+(\w+)", output("nm", "--dynamic", http))
-    if not symbols:
+    if len(needed) != 1 or not symbols:
         return None
-    library, source, versions = (http.with_name(name) for name in (NO_TLS, "no-tls.c", "no-tls.map"))
+    place.mkdir()
+    copy, source, versions = (place / name for name in (HTTP, "no-tls.c", "no-tls.map"))
     source.write_text("#include <stdlib.h>\n" + "".join(
         f"int {name}(void) {{ {'return 0' if name.startswith('gnutls_global_') else 'abort()'}; }}\n"
         for name, _ in symbols))
@@ -124,18 +147,20 @@ def replace_tls(http: Path) -> Path | None:
         f"{version} {{ {' '.join(f'{name};' for name, its in symbols if its == version)} }};\n"
         for version in sorted({version for _, version in symbols})))
     run(*(shlex.split(os.environ.get("CC", "")) or ["cc"]), "-shared", "-fPIC", f"-Wl,-soname,{NO_TLS}",
-        f"-Wl,--version-script,{versions}", "-o", library, source)
-    for name in re.findall(r"libgnutls\S+", output("patchelf", "--print-needed", http)):
-        run("patchelf", "--replace-needed", name, NO_TLS, http)
-    return library
+        f"-Wl,--version-script,{versions}", "-o", place / NO_TLS, source)
+    shutil.copyfile(http, copy)
+    run("patchelf", "--replace-needed", needed[0], NO_TLS, copy)
+    run("patchelf", "--set-rpath", "$ORIGIN", copy)
+    return copy if output(sys.executable, "-c", SERVE_ONCE, copy).strip() == "200" else None
 
 
 def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
     """Adds the libraries that files need, under names of their own, so that they take the place of
     no other in the process. Returns their notices, and the platform's tag."""
-    folder = Path(output("pkg-config", "--variable=libdir", "libmicrohttpd").strip())
-    found = {HTTP: str(folder / HTTP)}
-    for path in files.values():
+    http = Path(output("pkg-config", "--variable=libdir", "libmicrohttpd").strip(), HTTP)
+    plain = without_tls(http, place / "no-tls")
+    found = {HTTP: str(plain or http)}
+    for path in [*files.values(), *([] if plain else [http])]:
         found |= re.findall(r"(\S+) => (/.*) \(", output("ldd", path))
     found = {name: path for name, path in found.items() if not OF_SYSTEM.match(name)}
     own = {name: name.replace(".so", "-gossip.so", 1) for name in found}
@@ -143,8 +168,8 @@ def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
     for name, file in [*(own | {HTTP: HTTP}).items(), (SQLITE, SQLITE)]:
         files[f"gossip_node/{file}"] = Path(shutil.copyfile(found[name], place / file))
         run("patchelf", "--set-soname", own[name], place / file)
-    if no_tls := replace_tls(place / HTTP):
-        files[f"gossip_node/{NO_TLS}"] = no_tls
+    if plain:
+        files[f"gossip_node/{NO_TLS}"] = plain.with_name(NO_TLS)
     for file, path in files.items():
         for name in output("patchelf", "--print-needed", path).split():
             if name in own and (name != SQLITE or "libgossip-sim" not in file):

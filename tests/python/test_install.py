@@ -2,6 +2,7 @@
 
 import contextlib
 import email
+import importlib
 import os
 import re
 import shutil
@@ -169,6 +170,37 @@ def check_tools(venv):
                                               "    sim.do('nodes 2\\nat 1s')\n")
     assert "2 passed" in run(sys.executable, "-m", "pytest", "--gossip-seeds=1..2", "test_mine.py",
                              env=os.environ | {"PYTHONPATH": str(packages)})
+
+
+@pytest.mark.parametrize("other", ["", "calls GnuTLS at its start", "needs libsodium too"])
+def test_gnutls_is_left_out_only_where_the_library_serves_without_it(other, tmp_path, monkeypatch):
+    """A changed copy of the system's libmicrohttpd plays that of another system."""
+    folder = run("pkg-config", "--variable=libdir", "libmicrohttpd")
+    if not (all(map(shutil.which, ["patchelf", "dpkg-query"]))
+            and "gnutls" in run("ldd", f"{folder}/libmicrohttpd.so")):
+        pytest.skip("it needs Debian's libmicrohttpd and patchelf")
+    monkeypatch.syspath_prepend(ROOT / "python")
+    backend = importlib.import_module("backend")
+    http = tmp_path / backend.HTTP
+    shutil.copyfile(f"{folder}/{backend.HTTP}", http)
+    if "start" in other:
+        http.write_bytes(http.read_bytes().replace(b"gnutls_global_init\0", b"gnutls_pk_get_name\0"))
+    elif other:
+        run("patchelf", "--add-needed", os.path.basename(run("readlink", "-f", f"{folder}/libsodium.so")), http)
+    (tmp_path / "libmicrohttpd.pc").write_text(f"libdir={tmp_path}\nName: m\nDescription: m\nVersion: 1\n")
+    monkeypatch.setenv("PKG_CONFIG_PATH", str(tmp_path))
+    (place := tmp_path / "wheel").mkdir()
+    files = {"gossip_node/gossip": place / "gossip"}
+    run("cc", "-xc", "-", "-o", place / "gossip", "-lsqlite3",
+        input="int sqlite3_initialize(void); int main(void) { return sqlite3_initialize(); }")
+    backend.bundle(files, place)
+    (installed := tmp_path / "gossip_node").mkdir()
+    for name, path in files.items():
+        shutil.copyfile(path, tmp_path / name)
+    assert any("gnutls" in name for name in files) == bool(other)
+    outside = re.findall(r"(\S+) => (?!%s)" % re.escape(str(installed)), run("ldd", installed / backend.HTTP))
+    assert all(map(backend.OF_SYSTEM.match, outside))
+    assert run(sys.executable, "-c", backend.SERVE_ONCE, installed / backend.HTTP) == "200"
 
 
 def test_what_is_missing_is_named_with_the_line_that_installs_it(tmp_path):
