@@ -6,6 +6,7 @@
 #include "gossip/library/admin/member_expiry.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
+#include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
 
 static void whose_receipt_counts(struct story *story)
@@ -84,13 +85,23 @@ static void too_few_receipts_confirm_nothing(struct story *story)
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[0]), GOSSIP_OK);
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[1]), GOSSIP_ERR_LIMIT);
     assert_int_equal(ask_for_receipts(gossip, 0, &tickets[1]), GOSSIP_OK);
-    gossip->checks = 0; /* room_check() knows that a store in memory cannot be full. */
-    gossip->node->space.is_at_limit = gossip->room.is_full = true;
-    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
-    assert_null(gossip->unconfirmed.first); /* What is refused waits for no receipt. */
     story_end(story);
 }
 GUARD(too_few_receipts_confirm_nothing, WORLD_MEMORY)
+
+static void refused_write_awaits_no_receipt(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+
+    usage.used = USABLE;
+    put(gossip, "the last that fits", 0);
+    pass(story->world, gossip, 5 * STORY_SECOND_MS); /* Writes wait so long for pruning. */
+    assert_int_equal(write_with(gossip, (struct gossip_publication){.received_by = 1}),
+                     GOSSIP_ERR_FULL);
+    assert_null(gossip->unconfirmed.first);
+    story_end(story);
+}
+GUARD(refused_write_awaits_no_receipt, WORLD_SQLITE)
 
 static struct gossip_health health_at(struct gossip *gossip, size_t index)
 {
@@ -137,6 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY_TEST(whose_receipt_counts),
         STORY_TEST(too_few_receipts_confirm_nothing),
+        STORY_TEST(refused_write_awaits_no_receipt),
         STORY_TEST(node_knows_that_it_lacks_values),
     };
 
