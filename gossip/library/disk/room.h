@@ -11,22 +11,26 @@
  *
  * THE STATES
  *
- * A store with a limit has levels, a step apart (step_of()). They let the node act before a save
- * fails. A store without a limit goes straight from roomy to full, when the store says so.
+ * A store with a limit has levels, which let the node act before a save fails. A step is a
+ * sixteenth of the limit, and at most 64 MiB. A store without a limit goes straight from roomy to
+ * full, when the store says so.
  *
  *   roomy       There is nothing to do.
  *   near        A fifth is left before pruning begins (quota.is_near). The user gets a notice.
- *   pruning     Less than two steps are left. After each batch the node prunes its oldest events,
+ *   pruning     Less than two steps are left, or more after a large save did not fit or if values
+ *               will grow (prunes_at()). After each batch the node prunes its oldest events,
  *               whatever the program wanted to keep.
- *   full        Less than one step is left (is_full), and that is kept for the events of peers. A
- *               write waits while pruning makes progress, and otherwise fails. Deletes go on.
+ *   full        About one step is left (is_full), and that is kept for the events of peers. With a
+ *               limit, a write waits while pruning makes progress. Else it fails. Deletes go on.
  *
  * Apart from its level, a node is in one of these states. read_only.c changes them.
  *
  *   writable    A save that finds no room makes the node read-only.
  *   read-only   The core is rebuilt from the store (gossip.read_only). It answers peers and
  *               programs, but fetches no events. Deletes and changes of members use the store's
- *               reserve. After a pause (retry.h) and a sign of room, the node is writable again.
+ *               reserve. After a pause (retry.h) the node is writable again. If that saves
+ *               nothing, it next waits for a sign of room, but not for ever. A node whose identity
+ *               has no secrets is read-only from its start, however much room it has.
  *   exhausted   Read-only, and the reserve has run out too (is_exhausted). Only pruning is left.
  *   unsaved     Read-only from its start, which had no room (gossip.is_start_unsaved). The node
  *               sends and prunes nothing until a retry has saved that start.
@@ -40,13 +44,14 @@
  *   1. The core knows whether the node is read-only or full: room_brief() follows each change.
  *   2. Only a read-only node is exhausted, or has an unsaved start. Then it has no reserve.
  *   3. Only a node that lacks room is jammed.
- *   4. A store without a reserve is never measured. Its node only retries.
+ *   4. Unless the store holds back a reserve (is_held), it has no level. Its node only retries.
  *   5. Only a limit makes a node prune unasked. A full disk is no reason.
- *   6. Pruning uses the reserve for deletes only after it has failed without it.
+ *   6. Pruning that makes the store grow may use the reserve only after it has failed without it.
  *   7. An overdraft is all of gossip_options.store_spare, or nothing.
  *   8. Each pause has a bound, so the node always tries again.
  *
- * room_check() asserts these rules. docs/how-to/disk.md tells what users see.
+ * room_check() asserts these rules in virtual worlds; a real node never calls it.
+ * docs/how-to/disk.md tells what users see.
  */
 #ifndef GOSSIP_ROOM_H
 #define GOSSIP_ROOM_H
