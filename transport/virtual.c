@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "transport/virtual_flights.h"
 #include "transport/virtual_links.h"
@@ -15,6 +16,7 @@ enum {
     FLIPS_MAX = 8,
     OVERWRITTEN_MAX = 8,
     QUEUE_DEFAULT = 65536,
+    ACCESS_QUEUE_LEAST = 4 * GOSSIP_DATAGRAM_MAX,
     SLOTS_MIN = 16,
     NOBODY = -1,
     NAT_PORT_FIRST = 32768,
@@ -47,8 +49,16 @@ struct nat {
     size_t capacity;
 };
 
+/* One direction of an access link. */
+struct line {
+    struct link link;
+    struct virtual_load load;
+};
+
 struct host {
     struct nat nat;
+    struct line down;
+    struct line up;
     struct virtual_transport *transport; /* NULL if closed. */
     struct gossip_address address;       /* Its address, or the last one if closed; port 0: none. */
     unsigned part;
@@ -296,6 +306,19 @@ static uint64_t draw_delay(struct virtual_network *network, const struct virtual
     return delay_ms;
 }
 
+/* Whether a datagram passes one direction of an access link; then also how long that takes. */
+static bool pass(struct virtual_network *network, struct line *line, size_t size,
+                 uint64_t *ret_ms)
+{
+    line->load.bytes += size + VIRTUAL_HEADER_SIZE;
+    line->load.datagrams++;
+    if (!enter(network, &line->link, size + VIRTUAL_HEADER_SIZE, ret_ms))
+        return false;
+    line->load.waited_ms += *ret_ms;
+    *ret_ms += draw_delay(network, &line->link.does);
+    return true;
+}
+
 static void truncate_or_extend(struct splitmix *lots, struct flight *flight)
 {
     bool ends_early = splitmix_below(lots, 2) == 0;
@@ -370,6 +393,7 @@ static void fill(struct flight *flight, const struct gossip_address *from,
 {
     flight->from = *from;
     flight->to = *to;
+    flight->is_on_access = false;
     flight->size = size < FLIGHT_SIZE_MAX ? size : FLIGHT_SIZE_MAX;
     if (flight->size > 0)
         memcpy(flight->data, data, flight->size);
@@ -391,7 +415,7 @@ static void fly(struct virtual_network *network, const struct virtual_link *does
 }
 
 static void travel(struct virtual_network *network, struct virtual_transport *from, unsigned to,
-                   const struct gossip_datagram *datagram)
+                   const struct gossip_datagram *datagram, uint64_t up_ms)
 {
     struct link *link;
     uint64_t wait_ms;
@@ -415,7 +439,7 @@ static void travel(struct virtual_network *network, struct virtual_transport *fr
     }
     network->stats.duplicated += more;
     for (uint64_t i = 0; i <= more; i++)
-        fly(network, &link->does, &network->hosts[from->host].address, datagram, wait_ms);
+        fly(network, &link->does, &network->hosts[from->host].address, datagram, up_ms + wait_ms);
 }
 
 static int virtual_poll_fd(struct gossip_transport *transport)
@@ -446,13 +470,18 @@ static void leave(struct virtual_network *network, struct virtual_transport *fro
                   const struct gossip_datagram *datagram)
 {
     int to = host_at(network, &datagram->address);
+    uint64_t up_ms;
 
-    if (!map(network, from, &datagram->address))
+    if (!map(network, from, &datagram->address)) {
         network->failures++;
-    else if (to == NOBODY)
+        return;
+    }
+    if (!pass(network, &network->hosts[from->host].up, datagram->size, &up_ms))
+        return;
+    if (to == NOBODY)
         network->stats.astray++;
     else
-        travel(network, from, (unsigned)to, datagram);
+        travel(network, from, (unsigned)to, datagram, up_ms);
 }
 
 static void keep(struct virtual_network *network, struct virtual_transport *from,
@@ -657,6 +686,40 @@ struct virtual_link virtual_network_link(const struct virtual_network *network, 
     return *links_get(&network->links, from, to);
 }
 
+static struct link make_line(const struct virtual_access *access, uint32_t bandwidth)
+{
+    uint64_t queue_size = (uint64_t)bandwidth * access->queue_ms / 1000;
+
+    return (struct link){
+        .does = {.latency_ms = access->latency_ms,
+                 .jitter_ms = access->jitter_ms,
+                 .loss_ppm = access->loss_ppm,
+                 .burst_ppm = access->burst_ppm,
+                 .burst_ms = access->burst_ms,
+                 .bandwidth = bandwidth,
+                 .queue_size = (uint32_t)least(most(queue_size, ACCESS_QUEUE_LEAST), UINT32_MAX)}};
+}
+
+void virtual_network_set_access(struct virtual_network *network, unsigned host,
+                                const struct virtual_access *access)
+{
+    assert(host < network->host_max);
+    network->hosts[host].down.link = make_line(access, access->down);
+    network->hosts[host].up.link = make_line(access, access->up);
+}
+
+struct virtual_load virtual_network_down(const struct virtual_network *network, unsigned host)
+{
+    assert(host < network->host_max);
+    return network->hosts[host].down.load;
+}
+
+struct virtual_load virtual_network_up(const struct virtual_network *network, unsigned host)
+{
+    assert(host < network->host_max);
+    return network->hosts[host].up.load;
+}
+
 void virtual_network_set_part(struct virtual_network *network, unsigned host, unsigned part)
 {
     assert(host < network->host_max);
@@ -668,6 +731,22 @@ uint64_t virtual_network_due(const struct virtual_network *network)
     return sky_due(&network->sky);
 }
 
+/* A datagram has reached the access link of host. Returns whether it is through at once. Else it is
+ * lost, or on its way again. */
+static bool pass_down(struct virtual_network *network, unsigned host, struct flight *flight)
+{
+    uint64_t down_ms;
+
+    if (!pass(network, &network->hosts[host].down, flight->size, &down_ms)) {
+        sky_put(&network->sky, flight);
+        return false;
+    }
+    flight->is_on_access = true;
+    if (down_ms > 0)
+        sky_depart(&network->sky, flight, network->now_ms + down_ms);
+    return down_ms == 0;
+}
+
 void virtual_network_advance(struct virtual_network *network, uint64_t now_ms)
 {
     assert(now_ms >= network->now_ms);
@@ -676,6 +755,8 @@ void virtual_network_advance(struct virtual_network *network, uint64_t now_ms)
         struct flight *flight = sky_arrive(&network->sky);
         int host = host_at(network, &flight->to);
 
+        if (host != NOBODY && !flight->is_on_access && !pass_down(network, (unsigned)host, flight))
+            continue;
         if (host == NOBODY || network->hosts[host].transport == NULL) {
             sky_put(&network->sky, flight);
             network->stats.astray++;

@@ -2,7 +2,8 @@
  * A virtual network: transports whose datagrams travel in virtual time, and links with faults.
  *
  * A host is a machine; hosts are numbered. A host has at most one open transport at a time, and may
- * open the next one at another address. A link leads from one host to another, in one direction.
+ * open the next one at another address. A link leads from one host to another, in one direction. A
+ * host may also have an access link, which all its datagrams share.
  * The seed and the order of calls determine everything that happens. Nothing here waits: time
  * passes only in virtual_network_advance().
  */
@@ -39,6 +40,29 @@ struct virtual_link {
     uint32_t flap_down_ms; /* Down for so long. The link is up at first, when it is set. */
     uint32_t size_max;     /* Larger datagrams are lost; 0: none are. */
     bool is_cut;           /* Nothing passes. Datagrams already on their way arrive. */
+};
+
+/* The one line of a site. A datagram passes the access link of its sender, then the link between the
+ * two hosts, and then the access link of its receiver. All zero: the host has none. */
+struct virtual_access {
+    uint32_t down; /* Bytes a second to the host, with the headers of IP and UDP; 0: no limit. */
+    uint32_t up;   /* The same from the host. */
+    uint32_t queue_ms;   /* Each direction queues what it sends in this time, and loses more. */
+    uint32_t latency_ms; /* This and the rest apply to each direction, as in struct virtual_link. */
+    uint32_t jitter_ms;
+    uint32_t loss_ppm;
+    uint32_t burst_ppm;
+    uint32_t burst_ms;
+};
+
+/* What the headers of IPv4 and UDP add to each datagram on an access link. */
+enum { VIRTUAL_HEADER_SIZE = 28 };
+
+/* The bytes that were offered to one direction of an access link, with headers and lost ones. */
+struct virtual_load {
+    uint64_t bytes;
+    uint64_t datagrams;
+    uint64_t waited_ms; /* By all datagrams together, in the queue. */
 };
 
 /* Counts of what happened to datagrams. */
@@ -106,6 +130,14 @@ bool virtual_network_set_link(struct virtual_network *network, unsigned from, un
                               const struct virtual_link *link);
 struct virtual_link virtual_network_link(const struct virtual_network *network, unsigned from,
                                          unsigned to);
+
+/* Gives host an access link from now on, with empty queues. */
+void virtual_network_set_access(struct virtual_network *network, unsigned host,
+                                const struct virtual_access *access);
+
+/* What has gone to host and come from it since the network was made, also without an access link. */
+struct virtual_load virtual_network_down(const struct virtual_network *network, unsigned host);
+struct virtual_load virtual_network_up(const struct virtual_network *network, unsigned host);
 
 /* Puts a host into a part of the network. Hosts in different parts do not hear each other, whatever
  * their links do. Datagrams lost between parts count as lost in cuts. All hosts are in part 0 at

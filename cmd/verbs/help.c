@@ -117,6 +117,8 @@ static const struct {
      "                 expect [not] EXPECTATION [within TIME] [for TIME]\n"
      "    FAULT        link [NODES -> NODES] [latency TIME] [jitter TIME] [loss PERCENT]\n"
      "                      [duplicate PERCENT] [reorder PERCENT [by TIME]] [bandwidth SPEED]\n"
+     "                 access SOME [PROFILE or off] [down SPEED] [up SPEED] [queue TIME]\n"
+     "                      [latency TIME] [jitter TIME] [loss PERCENT]\n"
      "                 topology ring, line, grid, tree COUNT or full; cut NODES -> NODES\n"
      "                 partition NODES | NODES ..., partition any COUNT | *, partition random\n"
      "                 kill, stop, reboot or pause SOME; power-loss SOME [torn or shuffled]\n"

@@ -7,9 +7,9 @@ benchmark_page = executable('benchmark_page', 'page.c', 'players.c', 'node.c',
 
 # What scripts/bench runs.
 benchmarks = []
-foreach name : ['publish', 'sqlite', 'catchup', 'spread', 'idle', 'reach', 'values', 'prune']
+foreach name : ['publish', 'sqlite', 'catchup', 'spread', 'idle', 'reach', 'values', 'prune', 'access']
   benchmarks += executable('benchmark_' + name, name + '.c', 'node.c',
-    dependencies: name in ['idle', 'reach'] ? campaign : gossip_internal)
+    dependencies: name in ['idle', 'reach', 'access'] ? campaign : gossip_internal)
 endforeach
 benchmarks += executable('benchmark_load', 'load.c', 'load_protocols.c', dependencies: cmd_internal)
 

@@ -20,6 +20,7 @@ campaign_sources = files(
   'rogue_speech.c',
   'rogue_values.c',
   'shrink.c',
+  'site.c',
   'spreading.c',
   'times.c',
 )

@@ -27,8 +27,8 @@
     "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, remove, "  \
     "evict, renew, admit, take-floor, topology, power-loss, drift, absent-after, restorable, "     \
     "push, "                                                                                       \
-    "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, move, name, " \
-    "invite, gossip or expect"
+    "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, access, " \
+    "move, name, invite, gossip or expect"
 
 static const struct {
     const char *text;

@@ -27,7 +27,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
-enum { PPM = 1000000, NAT_PORT_FIRST = 20000, NAT_PORTS = 10000, NETWORKS = 250 };
+enum { PPM = 1000000, NAT_PORT_FIRST = 20000, NAT_PORTS = 10000, NETWORKS = 250, BURST_LEAST = 4000 };
 
 #define HOSTS   "/etc/hosts"
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
@@ -275,6 +275,43 @@ bool local_nat(struct stage *stage, unsigned number, uint32_t timeout_ms)
     is_good = carry_out(local, node->space, "nft", "-f", &text);
     text_clear(&text);
     return is_good || fail_to_fence(local, number);
+}
+
+/* Limits what one end of a node's cable sends: see tc-tbf(8). With rate 0 a plain queue takes the
+ * place of the limit. */
+static bool shape(const struct local *local, int space, const char *device, uint32_t rate,
+                  uint32_t queue_ms)
+{
+    /* The kernel sends in bursts, which must hold a few datagrams and what one tick allows. */
+    uint32_t burst = rate / 100 > BURST_LEAST ? rate / 100 : BURST_LEAST;
+    struct text text = {0};
+    bool is_good;
+
+    text_print(&text, "qdisc replace dev %s root ", device);
+    if (rate == 0)
+        text_add(&text, "pfifo\n");
+    else
+        text_print(&text, "tbf rate %" PRIu32 "bps burst %" PRIu32 " latency %" PRIu32 "ms\n", rate,
+                   burst, queue_ms);
+    is_good = carry_out(local, space, "tc", "-batch", &text);
+    text_clear(&text);
+    return is_good;
+}
+
+bool local_access(struct stage *stage, unsigned number, const struct virtual_access *access)
+{
+    struct local *local = local_of(stage);
+    char at_hub[16];
+
+    snprintf(at_hub, sizeof(at_hub), "n%u", number + 1);
+    if (!shape(local, -1, at_hub, access->down, access->queue_ms) ||
+        !shape(local, local->nodes[number].space, "eth0", access->up, access->queue_ms))
+        return local_fail(local, "tc (of iproute2) cannot limit the rates of %s; play it --on sim",
+                          local_name(local, number));
+    if (access->latency_ms > 0 || access->jitter_ms > 0 || access->loss_ppm > 0)
+        journal_notice(stage->journal, stage->ops->now_ms(stage), number,
+                       "on netns, access sets only the rates and the queue; link adds delay and loss");
+    return true;
 }
 
 /* ---- Names and boots. ---- */

@@ -44,6 +44,7 @@ extern const struct local_network local_namespaces; /* Each node in its own name
 /* As in stage_ops, for local_namespaces. local_unmount() is for the end of any stage. */
 void local_reboot(struct stage *stage, unsigned node);
 bool local_nat(struct stage *stage, unsigned node, uint32_t timeout_ms);
+bool local_access(struct stage *stage, unsigned node, const struct virtual_access *access);
 bool local_move(struct stage *stage, unsigned node);
 bool local_point_name(struct stage *stage, unsigned node, struct node_set others);
 void local_unmount(struct local *local);

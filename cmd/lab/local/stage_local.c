@@ -689,6 +689,7 @@ static const struct stage_ops netns_ops = {.name = "netns",
                                            .abilities = OF_BOTH | 1U << ABILITY_HOSTS,
                                            .reboot = local_reboot,
                                            .nat = local_nat,
+                                           .access = local_access,
                                            .move = local_move,
                                            .point_name = local_point_name};
 

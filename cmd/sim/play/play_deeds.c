@@ -189,7 +189,7 @@ static void bring_back(struct play *play, const struct deed *deed)
     play->is_refused = false; /* The journal tells of it; nobody waits for an answer. */
 }
 
-/* Makes the clock or the disk of node sound, and repeats what other statements have done to it. */
+/* Makes the clock, disk or line of node sound, and repeats what other statements did to it. */
 static void set_again(struct play *play, const struct statement *fault, unsigned node)
 {
     const struct statement sound = {.kind = fault->kind, .line = fault->line, .disk = DISK_OK};

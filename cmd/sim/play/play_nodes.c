@@ -61,6 +61,11 @@ static bool configure(struct play *play, const struct statement *statement, unsi
     return true;
 }
 
+static bool set_access(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->access(play->stage, node, &statement->access);
+}
+
 static bool set_nat(struct play *play, const struct statement *statement, unsigned node)
 {
     play->hidden = (statement->time_ms > 0 ? node_set_union : node_set_without)(play->hidden,
@@ -306,6 +311,7 @@ static const struct action {
     [STATEMENT_CONFIG] = {configure},
     [STATEMENT_REBOOT] = {reboot},
     [STATEMENT_NAT] = {set_nat},
+    [STATEMENT_ACCESS] = {set_access},
     [STATEMENT_MOVE] = {move},
     [STATEMENT_NAME] = {point_name},
     [STATEMENT_INVITE] = {play_invite},

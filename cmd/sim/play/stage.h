@@ -81,6 +81,7 @@ struct stage_ops {
      */
     void (*reboot)(struct stage *stage, unsigned node);
     bool (*nat)(struct stage *stage, unsigned node, uint32_t timeout_ms);
+    bool (*access)(struct stage *stage, unsigned node, const struct virtual_access *access);
     bool (*move)(struct stage *stage, unsigned node);
     bool (*point_name)(struct stage *stage, unsigned node, struct node_set others);
 

@@ -319,6 +319,14 @@ static bool sim_nat(struct stage *stage, unsigned node, uint32_t timeout_ms)
     return true;
 }
 
+static bool sim_access(struct stage *stage, unsigned node, const struct virtual_access *access)
+{
+    struct sim *sim = sim_of(stage);
+
+    virtual_network_set_access(world_network(sim->world), sim->numbers[node], access);
+    return true;
+}
+
 static bool sim_move(struct stage *stage, unsigned node)
 {
     world_relocate(sim_of(stage)->world, sim_of(stage)->numbers[node]);
@@ -637,7 +645,7 @@ static void sim_close(struct stage *stage)
     .disk = sim_disk, .prune = sim_prune, .leave = sim_leave, .order = sim_order,                  \
     .read_members = sim_read_members, .read_clocks = sim_read_clocks,                              \
     .count_traffic = sim_count_traffic, .verdict = sim_verdict, .reboot = sim_reboot,              \
-    .nat = sim_nat, .move = sim_move, .point_name = sim_point_name, .verb = sim_verb,              \
+    .nat = sim_nat, .access = sim_access, .move = sim_move, .point_name = sim_point_name, .verb = sim_verb,              \
     .invite = sim_invite, .read_state = sim_read_state, .close = sim_close
 
 enum {

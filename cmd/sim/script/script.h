@@ -15,6 +15,7 @@
 #include "cmd/base/text.h"
 #include "cmd/sim/script/node_set.h"
 #include "gossip/retention.h"
+#include "transport/virtual.h"
 
 #define SCRIPT_TIME_MAX (UINT64_C(400) * SCRIPT_DAY_MS)
 
@@ -92,6 +93,7 @@ enum statement_kind {
     STATEMENT_BACKUP_STORE,
     STATEMENT_RESTORE_STORE,
     STATEMENT_RENEW_NODE,
+    STATEMENT_ACCESS,
     STATEMENTS,
 };
 
@@ -107,7 +109,7 @@ enum trait {
     TRAIT_ORDER = 1 << 7,      /* The node in others carries it out. */
     TRAIT_EXCLUDES = 1 << 8,   /* Its nodes are no members afterwards. */
     TRAIT_PROCESSES = 1 << 9,  /* It ends, starts, pauses or resumes processes. */
-    TRAIT_MACHINES = 1 << 10,  /* It sets a clock or a disk, which stays so. */
+    TRAIT_MACHINES = 1 << 10,  /* It sets a clock, a disk or a line, which stays so. */
     TRAIT_FATAL = 1 << 11,     /* A process may end by itself afterwards. */
     TRAIT_LINKS = 1 << 12,     /* It is about links, and does nothing to a node. */
     TRAIT_WIRES = 1 << 13,     /* It changes the wiring (wiring.h). */
@@ -150,7 +152,7 @@ enum ability {
     ABILITY_PROGRAMS,   /* Run another program as a node. */
     ABILITY_COMMANDS,   /* Run the user's program, and commands beside it. */
     ABILITY_FORGETTING, /* Start nodes without their clocks. */
-    ABILITY_HOSTS,      /* Give each node a machine with its own boot, NAT, address and name. */
+    ABILITY_HOSTS,      /* Give each node a machine with its own boot, line, NAT, address and name. */
     ABILITY_SERVERS,    /* Honour the settings of sockets and logs. */
     ABILITIES,
 };
@@ -307,6 +309,7 @@ struct statement {
     size_t part_count;
     unsigned copy; /* The node that a clone makes. */
     struct script_link link;
+    struct virtual_access access;
 
     struct script_marks text_marks;
     struct script_marks key_marks;

@@ -648,6 +648,7 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_REBOOT] = {"reboot", reader_need_choice, PROCESS_FAULT | TRAIT_PATIENT,
                           ABILITY_HOSTS, .fits = UP, .leaves = PROCESS_UP},
     [STATEMENT_NAT] = {"nat", read_nat, TRAIT_EARLY, ABILITY_HOSTS},
+    [STATEMENT_ACCESS] = {"access", reader_read_access, CLOCK_FAULT, ABILITY_HOSTS},
     [STATEMENT_MOVE] = {"move", reader_need_choice, .needs = ABILITY_HOSTS},
     [STATEMENT_NAME] = {"name", read_name, TRAIT_EARLY, ABILITY_HOSTS},
     [STATEMENT_INVITE] = {"invite", read_invite, TRAIT_ORDER | TRAIT_PROCESSES | TRAIT_ERRAND,
@@ -683,7 +684,7 @@ void reader_read_statement(struct script_reader *reader, struct statement *state
             "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
             "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
             "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
-            "run, config, reboot, nat, move, name, invite, gossip or expect");
+            "run, config, reboot, nat, access, move, name, invite, gossip or expect");
         return;
     }
     statement->kind = (enum statement_kind)kind;
