@@ -13,6 +13,9 @@ enum {
     ACK_SIZE_MAX = 1 + 8 + 8 + ACK_BITS_MOST / 8,
     /* A node sends an ack at the end of a batch once this many bytes are unacknowledged. */
     ACK_BYTES = 2000,
+    /* During a long answer it leaves this pause between them. At 16 Mbit/s they then need little
+     * more than an uplink of 128 kbit/s. */
+    ACK_PAUSE_MS = 12,
 };
 
 struct ack {

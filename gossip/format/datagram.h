@@ -47,7 +47,8 @@ enum message_kind {
     MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this and the following ones. */
     MESSAGE_BRANCH_ASK = 24,
     MESSAGE_BRANCH = 25,
-    MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 does not know it. */
+    MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 knows neither it nor the next. */
+    MESSAGE_FORWARD = 27,
     MESSAGE_KINDS,
 };
 

@@ -84,6 +84,12 @@ bool presence_peer_hears(const struct spread_peer *peer, const uint8_t node[GOSS
     return !peer->hears_only;
 }
 
+bool presence_are_apart(const struct peer *a, const struct peer *b)
+{
+    return !presence_peer_hears(&a->spread, b->certificate.node) ||
+           !presence_peer_hears(&b->spread, a->certificate.node);
+}
+
 unsigned presence_extra_tries(const struct gossip_node *node)
 {
     return node->peers.hearing.doubt / DOUBT_OF_MISS;

@@ -106,6 +106,9 @@ bool presence_is_vouched_early(const struct gossip_node *node, const struct peer
 /* Whether peer hears a node, by what peer has told us. */
 bool presence_peer_hears(const struct spread_peer *peer, const uint8_t node[GOSSIP_ID_SIZE]);
 
+/* Whether one of two peers has told us that it does not hear the other. */
+bool presence_are_apart(const struct peer *a, const struct peer *b);
+
 /* If peers have lately answered only after several tries, our own network is probably bad. Returns
  * how many more tries than usual each peer gets (Lifeguard: Dadgar, Phillips and Currey, 2018). */
 unsigned presence_extra_tries(const struct gossip_node *node);

@@ -136,6 +136,11 @@ void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
     peer->near_ms = rtt_ms < peer->near_ms ? rtt_ms : (15 * peer->near_ms + rtt_ms + 15) / 16;
 }
 
+uint64_t peer_least_pause(const struct peer *peer)
+{
+    return peer->rtt_ms < RTT_SLOW_MS ? 0 : 2 * peer_patience(peer);
+}
+
 uint64_t peer_patience(const struct peer *peer)
 {
     uint64_t patience = 2 * peer->rtt_ms + 200;

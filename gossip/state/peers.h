@@ -37,6 +37,7 @@ enum {
      * lost or the member has moved. */
     GREETED_MAX = 2,
     RTT_UNKNOWN_MS = 400,
+    RTT_SLOW_MS = 750, /* More than an idle link by satellite takes. */
     PATIENCE_MAX_MS = 30000,
     /* Most firewalls and NATs forget a UDP flow after 120 s without a datagram, some after 30 s
      * (RFC 4787, 4.3; nf_conntrack_udp_timeout_stream and nf_conntrack_udp_timeout). */
@@ -49,6 +50,18 @@ enum {
     /* Keep the way open to at most this many peers. The others hear of events when they ask. */
     KEPT_OPEN_MAX = 4,
     ASKERS_KEPT = 4, /* Peers that wait for our word on one other peer. */
+};
+
+/* How fast a peer sends what we have asked for: sync/race.h. */
+struct race_entry {
+    uint8_t author[GOSSIP_ID_SIZE]; /* Of its last part. */
+    uint64_t begun_ms;              /* When the present lap began; 0: no part has come yet. */
+    uint64_t bytes;                 /* What has come in this lap. */
+    uint64_t rate;                  /* Bytes a second in the lap before. */
+    uint64_t new_ms;                /* When it last brought something new. */
+    /* These two outlast a pull, and count from the last run that it has completed. */
+    uint64_t unproven; /* Bytes of runs that we need next. */
+    unsigned wins;
 };
 
 /* What we have asked a peer for and not yet received completely: pull.c. While it is open, the peer
@@ -83,6 +96,7 @@ struct pull {
     uint64_t promise_ms;
     uint64_t proven_ms;  /* When the last complete events that we asked for came. */
     uint64_t refused_at; /* 1 + the peer's revision when we last refused a run of it. */
+    struct race_entry race;
 };
 
 /* What this node must get to have caught up with a peer: catch_up.h. */
@@ -181,6 +195,27 @@ struct relay_peer {
     unsigned asked; /* How often we have asked the peer to be a relay. */
 };
 
+/* How well a node could forward the events of a writer, from the best to the worst. */
+enum forward_fitness {
+    FITNESS_UNKNOWN,
+    FITNESS_WIDE,    /* It knows nothing against its line. */
+    FITNESS_NARROW,  /* Its uplink was full lately. */
+    FITNESS_METERED, /* It runs with GOSSIP_SINGLE_COPY. */
+    FITNESS_UNABLE,  /* It takes no events. */
+};
+
+/* Whether we and one peer forward events for each other: sync/forward.h. */
+struct forward_peer {
+    enum forward_fitness fitness;
+    unsigned offers;    /* Our questions about its fitness that it has not answered. */
+    uint64_t said_ms;   /* When it last told its fitness, or we asked. */
+    uint64_t failed_ms; /* When it last failed as our forwarder or monitor; 0: never. */
+    uint64_t begun_ms;  /* When we last began to pass its events on, */
+    uint64_t until_ms;  /* and until when we do so. */
+    uint64_t withheld; /* The first own event that we last did not serve to it, */
+    uint64_t withheld_ms; /* and since when. */
+};
+
 /* Which new events to pass on to one peer: sync/spread.h. All zero: the peer hears all nodes, and
  * needs every author's events. */
 struct spread_peer {
@@ -191,6 +226,7 @@ struct spread_peer {
     uint8_t pruned[GOSSIP_SPREAD_AUTHORS / 8]; /* One bit for each author, by number. */
 
     struct relay_peer relay;
+    struct forward_peer forward;
 
     /* What we have told the peer. */
     uint64_t told;   /* XOR over the ids of the nodes that we did not hear then; 0: none. */
@@ -464,6 +500,10 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
+
+/* The least pause between routine exchanges with peer. It is 0 unless its round trip is so long that
+ * the line is probably narrow and full. Digests would then take much of it from the events. */
+uint64_t peer_least_pause(const struct peer *peer);
 
 /* How long to wait for an answer of peer. After that, what was sent counts as lost. */
 uint64_t peer_patience(const struct peer *peer);

@@ -223,7 +223,7 @@ static struct share *share_of(struct share shares[SHARES], uint32_t source)
     return &shares[place];
 }
 
-static size_t count_arrived(const struct run *run)
+size_t run_arrived(const struct run *run)
 {
     size_t arrived = 0;
 
@@ -258,7 +258,7 @@ static const struct run *find_leading(const struct runs *runs)
     size_t most = 0;
 
     for (const struct run *run = runs->first; run != NULL; run = run->next) {
-        size_t arrived = count_arrived(run);
+        size_t arrived = run_arrived(run);
 
         has_rivals = has_rivals || run->source != runs->first->source;
         if (arrived > most && is_growing(runs, run) && !waits_for_earlier(runs, run)) {

@@ -64,6 +64,7 @@ enum runs_outcome runs_take(struct runs *runs, const struct wire_run_part *part,
                             uint64_t now_ms, struct run **ret_run, size_t *ret_dropped);
 
 bool run_is_whole(const struct run *run);
+size_t run_arrived(const struct run *run); /* How many of its bytes are here. */
 
 /* Writes the gaps of a run, ascending and at most capacity of them. Returns how many there are. */
 size_t run_gaps(const struct run *run, struct wire_gap *ret_gaps, size_t capacity);

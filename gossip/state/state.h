@@ -150,6 +150,7 @@ struct pace {
 struct turns {
     uint32_t next_peer; /* Where the search for the next peer to ask begins. */
     uint32_t watched;   /* The peer that we ask more often than others, or NO_PEER. */
+    uint64_t slow_ms;   /* No slow peer gets a turn before then: see peer_least_pause(). */
 };
 
 /* Own events that wait for the next push. A push of several events has only one signature, which
@@ -161,6 +162,61 @@ struct spread_gathered {
     uint64_t next_ms; /* When the next push is due. */
 };
 
+/* What the node knows of its own line: uplink.c. */
+struct uplink {
+    struct second {
+        uint64_t begun_ms;
+        uint64_t bytes;
+    } acked, written;   /* In the present second: by all peers, and new events for them. */
+    uint64_t capacity;  /* The most bytes that were acked in one second lately. */
+    uint64_t judged_ms; /* When we last looked at the flows. */
+    bool is_narrow;
+    uint64_t found_ms; /* When it last became so. */
+    uint64_t needed_ms; /* When direct pushes last would not have fitted; 0: never. */
+    uint64_t trial_ms;  /* When a narrow node tries direct pushes again. */
+    unsigned trials;    /* Such trials that have failed in a row. */
+};
+
+/* The own events that a peer passes on for us: forward.c. There is a monitor exactly if there is a
+ * forwarder, and a tick is due while that has events that are not confirmed. */
+struct forwarding {
+    uint32_t forwarder; /* NO_PEER: we push directly. */
+    uint32_t monitor;
+    uint32_t dismissed; /* A former forwarder that must be told so, or NO_PEER. */
+    uint32_t author;    /* The epoch that the next two are of. */
+    uint64_t confirmed; /* The monitor has the events up to here, or they were pushed directly. */
+    uint64_t handed;    /* Those up to here were pushed. */
+    uint64_t handed_bytes; /* Of the events after owed.seq. */
+    bool is_fresh; /* The flows have not yet been told of this forwarder. */
+    bool is_released; /* We withhold nothing until the monitor confirms events again. */
+    /* What the forwarder must have by the next tick. */
+    struct forward_debt {
+        uint64_t seq;
+        uint64_t bytes;    /* Of the events since the debt before. */
+        uint64_t acked;    /* What the forwarder had acked, */
+        uint64_t since_ms; /* at this time. */
+    } owed;
+    struct forward_watch {
+        uint64_t reached; /* The forwarder has said that it has the events up to here. */
+        uint64_t due;     /* Its next answer must name at least this one. */
+        uint64_t checked; /* The same for the monitor. */
+        uint64_t rate;    /* Bytes a second that the forwarder took when it last lagged. */
+        bool awaits_forwarder;
+        bool awaits_monitor;
+        unsigned forwarder_strikes; /* Bad or missing answers in a row. */
+        unsigned monitor_strikes;   /* Bad answers in a row. */
+        unsigned monitor_misses;    /* Missing ones. */
+        unsigned good_ticks;
+    } watch;
+    uint64_t tick_ms;   /* When to ask both again; UINT64_MAX: nothing is under way. */
+    uint64_t line_rate; /* watch.rate of the forwarder before. */
+    unsigned failures;  /* Forwarders that have failed in a row. */
+    uint64_t pause_ms;  /* We choose none before then. */
+    uint64_t seek_ms;   /* We ask no peer for its fitness before then. */
+    /* As a forwarder: the first event that a request of this batch wants; seq 0: none. */
+    struct gossip_dot request;
+};
+
 /* The pulls from all peers: pull.c. */
 struct pulls {
     /* When to ask again for what held-back events and early runs wait for; UINT64_MAX: never. */
@@ -169,6 +225,7 @@ struct pulls {
     uint64_t repair_delivered; /* stats.delivered at the last time. */
     uint64_t pulled_ms;        /* When a pull last got further. */
     uint64_t records_from_ms;  /* No peer is asked for a long range of records before then. */
+    uint64_t promise_max_ms;   /* The longest promise, as of the last pull that began. */
 };
 
 /* The flows to all peers: flow.c. */
@@ -276,6 +333,8 @@ struct gossip_node {
     struct turns turns;
     struct pulls pulls;
     struct flows flows;
+    struct uplink uplink;
+    struct forwarding forwarding;
     struct inquiries inquiries;
     struct goals goals;
     struct readiness readiness;

@@ -11,6 +11,9 @@ enum {
     /* A burst of this size measures the path. If its last box takes at most an eighth longer than
      * its first, the path can carry WINDOW_OPEN in one round trip. */
     TRAIN_BYTES = WINDOW_OPEN / 8,
+    /* If it takes this much longer than an exchange, it proves nothing: its acks have waited in a
+     * queue and come together, or the first ones were lost. */
+    TRAIN_LATE_MS = 250,
     /* Divided by the round trip, this bounds the first window. An exchange has proven that the link
      * carries 400 bytes per round trip, and at that rate the window must pass in four seconds. */
     PROVEN_BYTE_MS = 400 * 4000,
@@ -35,6 +38,7 @@ void congestion_start(struct congestion *congestion, uint64_t rtt_ms, uint64_t s
 
 void congestion_guess(struct congestion *congestion, uint64_t near_ms)
 {
+    congestion->near_ms = near_ms;
     if (congestion->base_ms == UINT64_MAX && !congestion->was_doubted)
         congestion->window = congestion->burst =
             least(most(WINDOW_FIRST, PROVEN_BYTE_MS / (near_ms + 1)), WINDOW_OPEN);
@@ -54,7 +58,8 @@ static uint64_t queue_of(const struct congestion *congestion, const struct conge
 
     /* Behind a network queue, acks arrive evenly. A pause in which four acks were due is more
      * likely the peer waiting for its disk, so we do not count it as queueing. */
-    if (least(round->pause_ms, round->rtt_ms) * round->acked > round->rtt_ms * 4 * ACK_BYTES)
+    if (round->pause_ms > 2 * ACK_PAUSE_MS &&
+ least(round->pause_ms, round->rtt_ms) * round->acked > round->rtt_ms * 4 * ACK_BYTES)
         queue_ms -= least(queue_ms, round->pause_ms);
     /* The peer acks two datagrams at once. On a slow link, the wait for the second one looks like a
      * queue, but is none. */
@@ -114,7 +119,7 @@ static void grow(struct congestion *congestion, const struct congestion_round *r
     congestion->caution -= congestion->caution > 0;
 }
 
-void congestion_end_round(struct congestion *congestion, uint64_t sent)
+bool congestion_end_round(struct congestion *congestion, uint64_t sent)
 {
     const struct congestion_round round = congestion->round;
     uint64_t queue_ms;
@@ -125,7 +130,7 @@ void congestion_end_round(struct congestion *congestion, uint64_t sent)
         most(round.peak_ms, congestion->base_ms == UINT64_MAX ? 0 : congestion->peak_ms * 7 / 8);
     congestion->scatter_ms = most(round.peak_ms - round.rtt_ms, congestion->scatter_ms * 15 / 16);
     if (round.is_stale)
-        return;
+        return false;
     /* If the delay persists with the smallest window, we do not cause it: the route has changed, or
      * the peer's disk is slow. So it becomes the new base. */
     if (round.rtt_ms < congestion->base_ms || congestion->window == WINDOW_LEAST)
@@ -137,6 +142,7 @@ void congestion_end_round(struct congestion *congestion, uint64_t sent)
         cut(congestion, &round, queue_ms);
     else if (round.was_full)
         grow(congestion, &round, queue_ms);
+    return congestion->round.is_stale || queue_ms >= QUEUE_MAX_MS;
 }
 
 void congestion_doubt(struct congestion *congestion)
@@ -144,6 +150,13 @@ void congestion_doubt(struct congestion *congestion)
     congestion->window = least(congestion->window, WINDOW_FIRST);
     congestion->burst = WINDOW_FIRST;
     congestion->was_doubted = true;
+}
+
+void congestion_widen(struct congestion *congestion, uint64_t window, uint64_t sent)
+{
+    congestion->window = least(most(congestion->window, window), WINDOW_MOST);
+    congestion->round.counter = sent;
+    congestion->round.is_stale = true;
 }
 
 void congestion_note_rtt(struct congestion *congestion, uint64_t rtt_ms)
@@ -167,6 +180,7 @@ void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint
     congestion->train.bytes += bytes;
     if (congestion->train.bytes >= TRAIN_BYTES && congestion->caution == 0 &&
         congestion->train.rtt_ms >= QUEUE_SEEN_MS &&
+        (congestion->near_ms == 0 || now_ms - sent_ms <= congestion->near_ms + TRAIN_LATE_MS) &&
         now_ms - sent_ms <= congestion->train.rtt_ms + congestion->train.rtt_ms / 8)
         congestion->window = most(congestion->window, WINDOW_OPEN);
 }
@@ -177,14 +191,14 @@ bool congestion_is_late(const struct congestion *congestion, uint64_t age_ms)
                         (is_mixed(congestion) ? congestion->scatter_ms : 0);
 }
 
-void congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint64_t sent,
+bool congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint64_t sent,
                          uint64_t now_ms)
 {
     congestion->round.pause_ms = most(congestion->round.pause_ms, now_ms - congestion->acked_ms);
     congestion->acked_ms = now_ms;
     congestion->greatest = most(congestion->greatest, greatest);
-    if (greatest > congestion->round.counter && congestion->round.rtt_ms != UINT64_MAX)
-        congestion_end_round(congestion, sent);
+    return greatest > congestion->round.counter && congestion->round.rtt_ms != UINT64_MAX &&
+           congestion_end_round(congestion, sent);
 }
 
 /* Spreads one window over 4/5 of a round trip (RFC 9002, 7.7). */

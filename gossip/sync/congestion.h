@@ -21,6 +21,7 @@ struct congestion {
     uint64_t burst;      /* This many bytes may be sent at once, without pacing. */
     unsigned caution;    /* The greater, the more slowly the window grows. */
     uint64_t base_ms;    /* The round trip without a queue. */
+    uint64_t near_ms;    /* The same, as exchanges have shown it; 0: unknown. */
     uint64_t rtt_ms;     /* The shortest round trip in the last round. */
     uint64_t peak_ms;    /* The longest recent round trip. */
     uint64_t scatter_ms; /* How much the round trips within one round have differed lately. */
@@ -59,6 +60,9 @@ void congestion_guess(struct congestion *congestion, uint64_t near_ms);
 /* Call this when the peer has answered probes, but nothing else arrives (RFC 9002, 7.6). */
 void congestion_doubt(struct congestion *congestion);
 
+/* The path is known to carry this window. What was sent so far says nothing against that. */
+void congestion_widen(struct congestion *congestion, uint64_t window, uint64_t sent);
+
 void congestion_note_rtt(struct congestion *congestion, uint64_t rtt_ms);
 void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint64_t bytes,
                            uint64_t sent_ms, uint64_t now_ms);
@@ -67,10 +71,11 @@ void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint
  * rather than as reordered. */
 bool congestion_is_late(const struct congestion *congestion, uint64_t age_ms);
 
-/* Call this after the boxes of an ack are noted. It may end the round. */
-void congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint64_t sent,
+/* Call this after the boxes of an ack are noted. It may end the round. Returns whether it has, and
+ * the round has met a long queue or lost much. */
+bool congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint64_t sent,
                          uint64_t now_ms);
-void congestion_end_round(struct congestion *congestion, uint64_t sent);
+bool congestion_end_round(struct congestion *congestion, uint64_t sent);
 
 /* How long to wait after so many bytes, in microseconds. */
 uint64_t congestion_pace_us(const struct congestion *congestion, uint64_t bytes);

@@ -341,7 +341,7 @@ static void revisit(struct gossip_node *node)
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
             continue;
-        if (peer->revisits < REVISITS_MAX && !is_settled(node, peer)) {
+        if (peer->revisits < REVISITS_MAX && !is_settled(node, peer) && peer_least_pause(peer) == 0) {
             peer->revisits++;
             peer_want_exchange(&node->peers, peer);
             return;
@@ -405,10 +405,13 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (digest->step == STEP_ANSWER) {
+        bool is_last = place_of(peer, digest->exchange) == (peer->asked_next - 1) % EXCHANGES_KEPT;
+
         if (!take_exchange(peer, digest->exchange))
             return GOSSIP_DATAGRAM_UNASKED;
-        /* asked_ms is the time of the last question only. */
-        if (peer_has_open_exchange(peer))
+        /* asked_ms is the time of the last question only. An earlier one has taken longer. */
+        if (peer_has_open_exchange(peer) &&
+            (is_last || node->now_ms - peer->asked_ms > peer->rtt_ms))
             peer_note_rtt(peer, node->now_ms - peer->asked_ms);
         peer_end_exchange(peer);
         /* An exchange may be due, or our patience may be shorter now. */

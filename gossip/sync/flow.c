@@ -10,11 +10,12 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/serve.h"
+#include "gossip/sync/uplink.h"
 
 enum {
-    /* The peer must keep in memory all that arrives after a lost part. So we send at most SPAN_MAX
-     * bytes past such a part. The peer also limits the number of runs, so each run counts as at
-     * least RUN_SPAN. */
+    /* The peer must keep in memory the run of a lost part, and all runs after it. So we send at most
+     * SPAN_MAX bytes of whole runs from there on. The peer also limits the number of runs, so each
+     * run counts as at least RUN_SPAN. */
     RUN_SPAN = GOSSIP_RUNS_BYTES / GOSSIP_RUNS_HELD,
     SPAN_MAX = GOSSIP_RUNS_BYTES / 4 * 3,
     /* After receiving this much we ack at once, without waiting for the end of the batch. */
@@ -36,13 +37,20 @@ enum {
     /* Added to the longest round trip that we have measured, since a few samples underestimate
      * it. */
     JITTER_MS = 50,
+    QUEUE_SURE_MS = 250, /* More delay than a slow disk of the peer explains. */
+    /* A node that wakes late may make up for this much of the time that its pace has lost. */
+    PACE_CREDIT_US = 32000,
+    /* Once an answer has brought so many parts, its sender's window is open, and we leave
+     * ACK_PAUSE_MS between acks. */
+    ACK_EAGER_PARTS = 64,
 };
 
 struct packet {
     struct packet *next;
     enum message_kind kind;
     uint64_t request; /* Not 0: it is part of the flow's answer, and is repeated if it is lost. */
-    uint64_t place;   /* For a part, its position in the answer. For a chunk of a page, its name. */
+    uint64_t place;   /* For a part, where its run begins in the answer. For a chunk, its name. */
+    uint64_t end; /* Where that run ends. */
     uint64_t first;   /* The counters of the first and last box that carried it. */
     uint64_t last;
     uint64_t sent_ms;
@@ -225,6 +233,8 @@ static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)
     }
     flow->unacked = 0;
     flow->must_ack = false;
+    flow->acked_ms = node->now_ms;
+    flow->ack_ms = 0;
     return node_send(node, peer->number, MESSAGE_ACK, message, ack_write(&ack, message));
 }
 
@@ -256,10 +266,14 @@ int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, 
      * lately. */
     is_eager = peer->pull.open || node->gap != NULL || peer->near_ms > FAST_MS ||
                (flow->asked_ms != 0 && node->now_ms - flow->asked_ms < EAGER_MS);
-    if (flow->unacked >= (is_eager ? ACK_BYTES : ACK_BYTES_PUSHED) || is_last) {
+    if (flow->unacked < (is_eager ? ACK_BYTES : ACK_BYTES_PUSHED) && !is_last)
+        return GOSSIP_OK;
+    if (peer->pull.open && peer->pull.received > ACK_EAGER_PARTS &&
+        node->now_ms < flow->acked_ms + ACK_PAUSE_MS)
+        flow->ack_ms = flow->acked_ms + ACK_PAUSE_MS;
+    else
         flow->must_ack = true;
-        stir(node, flow);
-    }
+    stir(node, flow);
     return GOSSIP_OK;
 }
 
@@ -292,6 +306,8 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
                 congestion_note_rtt(congestion, age_ms);
             congestion_note_acked(congestion, packet->last, packet->bytes, packet->sent_ms,
                                   node->now_ms);
+            flow->acked += packet->bytes;
+            uplink_note_acked(node, packet->bytes);
             flow->open -= is_answer(packet);
             flow->stirred_ms = node->now_ms;
             flow->probes = 0;
@@ -359,7 +375,10 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
         congestion_doubt(&flow->congestion);
     }
     flow->probes = (unsigned)least(flow->probes, PROBES_HEARD_MAX);
-    congestion_note_ack(&flow->congestion, ack.greatest, peer->counter, node->now_ms);
+    /* A flow that began behind a queue takes its delay for the link's own. Exchanges know better. */
+    if (congestion_note_ack(&flow->congestion, ack.greatest, peer->counter, node->now_ms) ||
+        flow->congestion.rtt_ms > peer->near_ms + peer->near_ms / 4 + QUEUE_SURE_MS)
+        flow->congested_ms = node->now_ms;
     *ret_error = end_idle_pull(node, flow, ack.request);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
@@ -406,6 +425,7 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
 {
     struct flows *flows = &node->flows;
     uint64_t now_us = node->now_ms * 1000;
+    uint64_t credit_us = flow->is_paced ? least(now_us, PACE_CREDIT_US) : 0;
     int error;
 
     packet->first = flow->peer->counter + 1;
@@ -417,7 +437,7 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
         flow->flying.bytes < flow->congestion.burst ||
                 (is_push(packet) && flow->congestion.caution == 0)
             ? now_us
-            : most(flow->send_us, now_us) + congestion_pace_us(&flow->congestion, packet->bytes);
+            : most(flow->send_us, now_us - credit_us) + congestion_pace_us(&flow->congestion, packet->bytes);
     if (node->options.rate_max != 0)
         flows->rate_us = most(flows->rate_us, now_us) +
                          (packet->bytes + (packet->last - packet->first) * BOX_OVERHEAD) * 1000000 /
@@ -479,7 +499,7 @@ static int add(struct gossip_node *node, struct flow *flow, const struct packet 
     return GOSSIP_OK;
 }
 
-int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, bool begins_run,
+int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, size_t run_size,
                   struct wire_bytes message)
 {
     struct packet model = {.kind = MESSAGE_PART, .bytes = message.size + BOX_OVERHEAD};
@@ -490,11 +510,13 @@ int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request,
     if (request != 0 && request != flow->request)
         return send_once(node, flow, &model, message);
     if (request != 0) {
-        flow->place += message.size;
-        if (begins_run)
-            flow->place += RUN_SPAN - 1 - (flow->place - 1) % RUN_SPAN;
+        if (run_size > 0) {
+            flow->place = flow->end;
+            flow->end += most(run_size, RUN_SPAN);
+        }
         model.request = request;
         model.place = flow->place;
+        model.end = flow->end;
     }
     return add(node, flow, &model, message);
 }
@@ -566,6 +588,25 @@ bool flow_admit_push(struct gossip_node *node, struct peer *peer)
     return false;
 }
 
+void flow_drop_waiting(struct gossip_node *node, struct peer *peer)
+{
+    struct flow *flow = peer->flow;
+
+    if (flow == NULL)
+        return;
+    end_answer(node, flow);
+    drop(node, &flow->waiting, is_push);
+    flow->pushes = 0;
+    flow->is_behind = false;
+    peer_stir(&node->peers, peer);
+}
+
+void flow_widen(struct peer *peer, uint64_t rate)
+{
+    if (peer->flow != NULL)
+        congestion_widen(&peer->flow->congestion, rate * peer->near_ms / 1000, peer->counter);
+}
+
 uint64_t flow_push_room(const struct peer *peer)
 {
     const struct flow *flow = peer->flow;
@@ -589,7 +630,7 @@ uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer
                                2 * peer->flow->congestion.peak_ms);
 }
 
-/* The place of the first part that the peer still lacks. */
+/* Where the first run begins of which the peer still lacks a part. */
 static uint64_t first_open(const struct flow *flow)
 {
     uint64_t place = flow->waiting.first->place;
@@ -645,7 +686,7 @@ static int send_next(struct gossip_node *node, struct flow *flow, struct packets
 static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
 {
     uint64_t span_end = 0;
-    int error = flow->must_ack ? send_ack(node, flow, false) : GOSSIP_OK;
+    int error = GOSSIP_OK;
 
     while (error >= 0) {
         struct packets *list = flow->lost.first != NULL ? &flow->lost : &flow->waiting;
@@ -653,10 +694,12 @@ static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
         if (list->first == NULL && flow->rest_count == 0)
             break;
         if (flow->flying.bytes >= flow->congestion.window) {
+            flow->is_paced = false;
             flow->congestion.round.was_full = true;
             return probe(node, flow, due_ms);
         }
         if (next_due(node, flow) > node->now_ms) {
+            flow->is_paced = flow->send_us >= node->flows.rate_us;
             *due_ms = next_due(node, flow);
             return GOSSIP_OK;
         }
@@ -669,14 +712,29 @@ static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
             error = serve_rest(node, flow->peer->number);
             continue;
         }
-        if (list == &flow->waiting && is_answer(list->first) && list->first->place > span_end) {
+        if (list == &flow->waiting && is_answer(list->first) && list->first->end > span_end) {
             span_end = first_open(flow) + SPAN_MAX;
-            if (list->first->place > span_end)
+            if (list->first->end > span_end)
                 break;
         }
         error = send_next(node, flow, list);
     }
+    flow->is_paced = false;
     return error < 0 || flow->open == 0 ? error : probe(node, flow, due_ms);
+}
+
+/* Sends the ack and the parts that are due, and sets *due_ms likewise. */
+static int tend(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
+{
+    int error = GOSSIP_OK;
+
+    if (flow->must_ack || (flow->ack_ms != 0 && flow->ack_ms <= node->now_ms))
+        error = send_ack(node, flow, false);
+    if (error >= 0)
+        error = pump(node, flow, due_ms);
+    if (flow->ack_ms != 0)
+        *due_ms = least(*due_ms, flow->ack_ms);
+    return error;
 }
 
 int flows_time(struct gossip_node *node)
@@ -698,7 +756,7 @@ int flows_time(struct gossip_node *node)
         if (flow->peer->state != GOSSIP_PEER_ALIVE)
             flow_reset(node, flow->peer);
         else if (error >= 0)
-            error = pump(node, flow, &due_ms);
+            error = tend(node, flow, &due_ms);
         first_ms = least(first_ms, due_ms);
         flow->is_listed = false;
         /* For fairness under options.rate_max, a flow that has just sent goes to the end of the

@@ -34,6 +34,9 @@ struct flow {
     size_t pushes;         /* Bytes of waiting that are pushes. */
     struct congestion congestion;
     uint64_t send_us;     /* When the pace allows the next part. */
+    bool is_paced; /* The next part waits for nothing but send_us. */
+    uint64_t acked; /* All bytes so far. */
+    uint64_t congested_ms; /* When a round last met a queue or lost much; 0: never. */
     uint64_t stirred_ms;  /* When a part or probe was last sent, or a part acked. */
     unsigned probes;      /* Requests for an ack that we have sent since a part was last acked. */
     unsigned invitations; /* Requests for an ack, to a peer that has sent none. */
@@ -46,7 +49,8 @@ struct flow {
     uint64_t pull_counter; /* The counter of the box that brought the pull. */
     uint32_t index;        /* The number of the next part. */
     size_t open;           /* Parts that are not acked. */
-    uint64_t place;        /* How far into the answer the next part lies, in bytes: see SPAN_MAX. */
+    uint64_t place;        /* How far into the answer the last run begins, in bytes, */
+    uint64_t end; /* and where it ends: see SPAN_MAX. */
     struct flow_want {
         uint8_t author[GOSSIP_ID_SIZE];
         uint64_t first;
@@ -62,6 +66,8 @@ struct flow {
     /* The least box counter of a part since our last ack, and the same for the ack before. */
     uint64_t oldest[2];
     bool must_ack;
+    uint64_t acked_ms; /* When we last sent an ack. */
+    uint64_t ack_ms; /* When one is due that we have put off; 0: none. */
     uint64_t asked_ms; /* When the peer last asked for an ack. */
 };
 
@@ -90,8 +96,8 @@ bool flows_take_burst(struct gossip_node *node, size_t size);
 int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t request);
 
 /* Sends or queues a part of a push (request 0) or of the flow's answer. Parts of other answers go
- * at once. */
-int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, bool begins_run,
+ * at once. run_size is the size of the run that begins with this part, or 0. */
+int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, size_t run_size,
                   struct wire_bytes message);
 
 /* The same for a chunk of a page. It is left out if one with this name still waits. */
@@ -101,6 +107,12 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
 /* Returns whether a push to peer may go now. If not, drops the pushes that wait for it, and the
  * peer learns of the events by an exchange. */
 bool flow_admit_push(struct gossip_node *node, struct peer *peer);
+
+/* Drops the answer and the pushes that wait for peer. It asks again for what it still lacks. */
+void flow_drop_waiting(struct gossip_node *node, struct peer *peer);
+
+/* The flow to peer now has a line of this rate for itself, which it shared with others so far. */
+void flow_widen(struct peer *peer, uint64_t rate);
 
 /* Lost pushes are not repeated, so large ones pay only on a fast link without known loss. Returns
  * how many bytes one push may have on such a link, and 0 on any other. */

@@ -16,6 +16,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/race.h"
 #include "gossip/sync/records_first.h"
 #include "gossip/sync/spread.h"
 
@@ -49,6 +50,9 @@ enum {
     FAILS_MAX = FAILS_FREE + 8,
     /* We ask no further peer for an unknown author while so many keep their promise to send it. */
     ASKED_MAX = 3,
+    /* While so many bytes wait for a missing part, we ask for nothing after them. An answer may
+     * bring the other three quarters of what we can hold. */
+    WAITING_MAX = GOSSIP_RUNS_BYTES / 4,
 };
 
 /* A window has come whole, so the next one may be larger. It does not grow past the size at which
@@ -119,6 +123,8 @@ static void plan_author(struct gossip_node *node, uint32_t peer, const struct ne
                         struct plan *plan)
 {
     uint32_t number = authors_find(&node->authors, need->author);
+    size_t planned = plan->message.want_count;
+    uint64_t waiting = 0;
     uint64_t seq = 1;
 
     /* A peer answers a want that begins at the cut with the record that made the cut. */
@@ -132,7 +138,8 @@ static void plan_author(struct gossip_node *node, uint32_t peer, const struct ne
         size_t gap_count;
 
         if (run == NULL || run->first > need->last) {
-            plan_range(plan, need->author, seq, need->last, NULL, 0);
+            if (waiting < WAITING_MAX || plan->message.want_count == planned)
+                plan_range(plan, need->author, seq, need->last, NULL, 0);
             return;
         }
         if (run->first > seq)
@@ -143,6 +150,7 @@ static void plan_author(struct gossip_node *node, uint32_t peer, const struct ne
                 gap_count = GOSSIP_GAPS_MAX;
             plan_range(plan, need->author, run->first, run->last, gaps, gap_count);
         }
+        waiting += run->size;
         seq = run->last + 1;
     }
 }
@@ -161,19 +169,38 @@ static uint64_t cut_of(const struct gossip_node *node, const uint8_t *id)
     return number == NO_AUTHOR ? 0 : node->authors.items[number]->stored.cut;
 }
 
+/* If even the nearest peer answers slowly, the delay is on our own line. No other peer would be
+ * quicker then, so promises may last longer. */
+static void measure_line(struct gossip_node *node)
+{
+    uint64_t nearest_ms = PATIENCE_MAX_MS;
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0)
+            nearest_ms = least(nearest_ms, peer_patience(peer));
+    }
+    node->pulls.promise_max_ms = most(GOSSIP_PROMISE_MS, 2 * nearest_ms);
+}
+
+static bool is_line_slow(const struct gossip_node *node)
+{
+    return node->pulls.promise_max_ms > GOSSIP_PROMISE_MS;
+}
+
 /* Until then we ask no other peer for the events that this peer says it has. */
 static uint64_t promise_end(const struct gossip_node *node, const struct peer *peer)
 {
-    uint64_t patience = peer_patience(peer);
-
-    return node->now_ms + (patience < GOSSIP_PROMISE_MS ? patience : GOSSIP_PROMISE_MS);
+    return node->now_ms +
+           least(peer_patience(peer) << is_line_slow(node), node->pulls.promise_max_ms);
 }
 
 /* How long a pull may bring nothing. A peer that repeats lost parts gets time for that. */
-static uint64_t pull_patience(const struct peer *peer)
+static uint64_t pull_patience(const struct gossip_node *node, const struct peer *peer)
 {
     unsigned fails = peer->pull.fails > FAILS_FREE ? peer->pull.fails - FAILS_FREE : 0;
-    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.count > 0));
+    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.count > 0) + is_line_slow(node));
 
     return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
 }
@@ -189,7 +216,8 @@ static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
 }
 
 /* An author is unknown until its first run is whole, so it has no asked_peer yet. That run may have
- * megabytes, which must not come from all peers at once. */
+ * megabytes, which must not come from all peers at once. On a slow line, or once a
+ * peer sends the run, one is enough. */
 static bool is_asked_enough(const struct gossip_node *node, const uint8_t *author)
 {
     unsigned asked = 0;
@@ -199,8 +227,10 @@ static bool is_asked_enough(const struct gossip_node *node, const uint8_t *autho
 
         if (!peer->pull.open || peer->failed || peer->pull.promise_ms == UINT64_MAX)
             continue;
-        for (size_t j = 0; j < peer->pull.want_count; j++)
-            asked += memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0;
+        for (size_t j = 0; j < peer->pull.want_count; j++) {
+            if (memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0)
+                asked += peer->pull.brought || is_line_slow(node) ? ASKED_MAX : 1;
+        }
     }
     return asked >= ASKED_MAX;
 }
@@ -226,6 +256,8 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         records_first_hurry(node, peer);
     if (is_waiting)
         count = 0;
+    if (count > 0)
+        measure_line(node);
     peer->pull.is_kept = false;
     peer->pull.want_count = 0;
     if (peer->pull.wants == NULL &&
@@ -296,9 +328,10 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     peer->pull.records = record_count > 0 ? node->records.count : 0;
     peer->pull.has_refused = false;
     peer->pull.begun_ms = node->now_ms;
-    peer->pull.deadline_ms = node->now_ms + pull_patience(peer);
+    peer->pull.deadline_ms = node->now_ms + pull_patience(node, peer);
     peer->pull.promise_ms = promise_end(node, peer);
     peer->pull.proven_ms = node->now_ms;
+    race_enter(peer);
     peer_stir(&node->peers, peer);
     if (is_waiting)
         records_first_hurry(node, peer);
@@ -319,14 +352,19 @@ bool pull_claim_long_range(struct gossip_node *node, const struct peer *peer)
     return true;
 }
 
-/* We did not ask some peers because this one was to send the events. We ask them now. */
+/* We did not ask some peers because this one was to send the events. We ask them now. On a
+ * slow line we ask only a few, because the digests of all would fill it for seconds. */
 static void ask_others(struct gossip_node *node, uint32_t number)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
+    size_t left = is_line_slow(node) ? ASKED_MAX : SIZE_MAX;
+
+    for (size_t i = 0; i < node->peers.count && left > 0; i++) {
         struct peer *other = node->peers.items[i];
 
-        if (other->passed_over && i != number)
+        if (other->passed_over && i != number) {
             peer_want_exchange(&node->peers, other);
+            left -= other->state == GOSSIP_PEER_ALIVE;
+        }
         other->passed_over = false;
     }
 }
@@ -388,6 +426,9 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     widen(peer);
     if (!peer->pull.brought)
         return GOSSIP_OK; /* The peer has no more than we do, whatever it claims. */
+    /* The pull has filled a gap, so the next gap is another loss, and need not wait for the pause. */
+    if (may_help && !peer->failed && node->pulls.repair_ms != UINT64_MAX)
+        node->pulls.repair_ms = least(node->pulls.repair_ms, node->now_ms + GAP_PATIENCE_MS);
     if (!peer->pull.more) {
         peer_want_exchange(&node->peers, peer); /* The next exchange shows whether that was all. */
         return GOSSIP_OK;
@@ -422,8 +463,11 @@ static void postpone(struct gossip_node *node, uint32_t number)
     uint64_t end;
 
     pull->fails = 0;
-    patience = pull_patience(peer);
+    patience = pull_patience(node, peer);
     end = (peer->acks ? pull->proven_ms : pull->begun_ms) + PULL_PATIENCES * patience;
+    /* The source must still be sending when it has to race against a second one. */
+    if (peer->acks && pull->race.begun_ms != 0)
+        end = most(end, pull->proven_ms + 2 * race_trust_ms(node, peer));
     pull->deadline_ms = node->now_ms + patience < end ? node->now_ms + patience : end;
     /* The deadline can also move forward, if our patience is shorter now. */
     peer_stir(&node->peers, peer);
@@ -450,17 +494,24 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
         pull->proven_ms = node->pulls.pulled_ms = node->now_ms;
     if (lacks_note_part(node, peer, run))
         node->pulls.pulled_ms = node->now_ms;
-    end = pull->proven_ms + GOSSIP_PROMISES_MAX * (uint64_t)GOSSIP_PROMISE_MS;
+    end = pull->proven_ms + race_trust_ms(node, peer);
     if (pull->promise_ms == UINT64_MAX || pull->promise_ms >= end)
         return;
     pull->promise_ms = promise_end(node, peer) < end ? promise_end(node, peer) : end;
     for (size_t i = 0; i < pull->want_count; i++) {
         struct author *author;
+        bool was_unknown = pull->wants[i].number == NO_AUTHOR;
 
+        if (was_unknown)
+            pull->wants[i].number = authors_find(&node->authors, pull->wants[i].author);
         if (pull->wants[i].number == NO_AUTHOR)
-            /* The author was unknown when we asked, so nobody noted which peer we asked. */
             continue;
         author = node->authors.items[pull->wants[i].number];
+        /* While the author was unknown, nobody could note which peer we asked. */
+        if (was_unknown && author->asked_until <= node->now_ms) {
+            author->asked_peer = number;
+            author->asked_until = pull->promise_ms;
+        }
         if (author->asked_peer == number && author->asked_until > 0)
             author->asked_until = pull->promise_ms;
     }
@@ -490,6 +541,30 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
         author->asked_until = peer->pull.promise_ms;
     }
     return true;
+}
+
+/* The peer has lost a race. Our next ack tells it to stop, and the winner has its promise back. */
+static void yield(struct gossip_node *node, struct peer *peer, struct peer *winner)
+{
+    uint32_t author = authors_find(&node->authors, winner->pull.race.author);
+
+    peer->pull.open = false;
+    peer->passed_over = true;
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        uint32_t number = authors_find(&node->authors, peer->pull.wants[i].author);
+
+        if (number != NO_AUTHOR && node->authors.items[number]->asked_peer == peer->number)
+            node->authors.items[number]->asked_until = 0;
+    }
+    if (peer->pull.want_count > 1)
+        peer_want_exchange(&node->peers, peer);
+    winner->failed = false;
+    winner->pull.promise_ms = promise_end(node, winner);
+    peer_stir(&node->peers, winner);
+    if (author != NO_AUTHOR) {
+        node->authors.items[author]->asked_peer = winner->number;
+        node->authors.items[author]->asked_until = winner->pull.promise_ms;
+    }
 }
 
 /* The answer has so many parts, as far as the peer knows by now. */
@@ -530,6 +605,14 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
         pull_note_progress(node);
     if (new_data && part->run.present && is_asked_for(pull, &part->run))
         prolong_promise(node, number, &part->run);
+    if (part->run.present && is_asked_for(pull, &part->run)) {
+        struct peer *winner = race_note_part(node, peer, &part->run, new_data);
+
+        if (winner != NULL) {
+            yield(node, peer, winner);
+            return GOSSIP_OK;
+        }
+    }
     if (part->count == 0)
         return window_whole(node, number);
     /* Further windows would lie behind a run that we have not taken. */
@@ -601,7 +684,9 @@ static size_t find_needs(struct gossip_node *node, uint32_t peer, struct need *n
     }
     for (const struct run *run = node->runs.first; run != NULL && count < NEEDS_MAX;
          run = run->next) {
-        if (run->source != peer || run->touched_ms == node->now_ms)
+        /* While the parts of a run keep coming, the missing ones are probably on their way. */
+        if (run->source != peer ||
+            node->now_ms - run->touched_ms < (run_is_whole(run) ? 1 : GAP_PATIENCE_MS))
             continue;
         count = add_need(needs, count, run->author, run_is_whole(run) ? run->first - 1 : run->last);
     }

@@ -40,6 +40,8 @@ enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t number,
     (void)message;
     if (!node_keeps_events(node))
         return GOSSIP_DATAGRAM_REFUSED; /* An observer holds no events to pass on. */
+    if ((node->options.flags & GOSSIP_SINGLE_COPY) != 0)
+        return GOSSIP_DATAGRAM_ACCEPTED; /* Each byte costs money here, so we do not agree. */
     node->peers.items[number]->spread.relay.delegates = true;
     *ret_error = say(node, number, MESSAGE_RELAY_AGREE);
     return GOSSIP_DATAGRAM_ACCEPTED;
@@ -71,7 +73,8 @@ struct groups {
     uint32_t relays[RELAY_GROUPS];
 };
 
-static size_t count_groups(const struct gossip_node *node, struct groups *ret_groups)
+static size_t count_groups(const struct gossip_node *node, uint32_t left_out,
+                           struct groups *ret_groups)
 {
     size_t alive = 0;
 
@@ -79,7 +82,7 @@ static size_t count_groups(const struct gossip_node *node, struct groups *ret_gr
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->state != GOSSIP_PEER_ALIVE)
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->number == left_out)
             continue;
         alive++;
         ret_groups->alive[group_of(node, peer)]++;
@@ -93,7 +96,7 @@ int relay_seek(struct gossip_node *node)
     struct groups groups;
     int is_seeking = 0;
 
-    if (!node_keeps_events(node) || count_groups(node, &groups) <= PUSHED_TO_ALL)
+    if (!node_keeps_events(node) || count_groups(node, NO_PEER, &groups) <= PUSHED_TO_ALL)
         return 0;
     for (uint32_t i = 0; i < node->peers.count; i++) {
         uint32_t number = (uint32_t)((i + node->turns.next_peer) % node->peers.count);
@@ -130,7 +133,7 @@ void relay_missed(struct gossip_node *node, uint32_t number)
     }
 }
 
-void relay_share_out(const struct gossip_node *node, uint32_t source, enum relay_part *ret_parts)
+void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t writer, enum relay_part *ret_parts)
 {
     struct groups groups;
     unsigned first = 0;
@@ -143,12 +146,12 @@ void relay_share_out(const struct gossip_node *node, uint32_t source, enum relay
             return;
         first = group_of(node, peer) / 4 * 4 + 4;
     }
-    count_groups(node, &groups);
+    count_groups(node, writer, &groups);
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
         unsigned group = group_of(node, peer);
 
-        if (peer->state != GOSSIP_PEER_ALIVE || group < first || groups.alive[group] == 0)
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->number == writer || group < first || groups.alive[group] == 0)
             continue;
         if (groups.alive[group] == 1 || groups.relays[group] == 0) {
             ret_parts[i] = RELAY_FOR_IT;

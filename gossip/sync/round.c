@@ -69,12 +69,12 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
         pause = least(pause, node->options.probe_ms);
     /* The pause begins when we last heard the peer, or last began an exchange with it. */
     if (peer->number == node->turns.watched)
-        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) + pause);
+        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) + most(pause, peer_least_pause(peer)));
     if (peer->put_off_ms > peer->asked_ms)
         due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
                                peer->put_off_ms + node_periods(node, CROWD_PERIODS)));
     if (peer_leans(peer) && peer->in_step_number != node->delivery)
-        due = least(due, peer->asked_ms + node->options.period_ms);
+        due = least(due, peer->asked_ms + most(node->options.period_ms, peer_least_pause(peer)));
     return most(due, flow_busy_until(node, peer));
 }
 
@@ -97,6 +97,8 @@ static bool is_candidate(const struct gossip_node *node, const struct peer *peer
     if (lacks_takes_nothing(node, peer) &&
         node->now_ms < peer->asked_ms + node_periods(node, STUCK_PAUSE_PERIODS))
         return false;
+    if (peer_least_pause(peer) > 0 && node->now_ms < node->turns.slow_ms)
+        return false; /* If all peers are slow, our own line is, and one pause is for all. */
     return !presence_leaves_to_gateway(node, peer);
 }
 
@@ -155,6 +157,8 @@ static int begin_period(struct gossip_node *node)
 
         if (peer == NO_PEER)
             break;
+        if (peer_least_pause(node->peers.items[peer]) > 0)
+            node->turns.slow_ms = node->now_ms + peer_least_pause(node->peers.items[peer]);
         error = exchange_begin(node, peer);
         if (error < 0)
             return error;

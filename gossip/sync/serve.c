@@ -16,6 +16,7 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/forward.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/window.h"
 
@@ -218,7 +219,8 @@ static int send_slices(struct gossip_node *node, const struct window *window, ui
             error = route_send(node, peers[0], MESSAGE_BRANCH, window->route,
                                (struct wire_bytes){message, size});
         for (size_t j = 0; j < peer_count && error >= 0 && window->route == NULL; j++)
-            error = flow_add_part(node, node->peers.items[peers[j]], request, slice->offset == 0,
+            error = flow_add_part(node, node->peers.items[peers[j]], request,
+ slice->offset == 0 ? (size_t)most(slice->size, 1) : 0,
                                   (struct wire_bytes){message, size});
     }
     free(stream.bytes);
@@ -453,6 +455,27 @@ static void want_newest(const struct gossip_node *node, struct wire_pull *pull)
     }
 }
 
+/* Leaves out the own events that our forwarder is bringing to the peer. */
+static void withhold(struct gossip_node *node, struct peer *peer, struct wire_pull *pull)
+{
+    const uint8_t *last_author = NULL;
+    bool is_withheld = false;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < pull->want_count; i++) {
+        const struct wire_want want = pull->wants[i];
+
+        /* The wants of one author follow each other, and the first one decides. */
+        if (last_author == NULL || memcmp(last_author, want.author, GOSSIP_ID_SIZE) != 0)
+            is_withheld = forward_withholds(node, peer, authors_find(&node->authors, want.author),
+                                            want.first);
+        last_author = want.author;
+        if (!is_withheld)
+            pull->wants[kept++] = want;
+    }
+    pull->want_count = kept;
+}
+
 /* A member that has left gets only its own events, and those that it had when it left. If its store
  * was set back, it learns from them that it has left. */
 static int want_no_later(struct gossip_node *node, const struct peer *peer, struct wire_pull *pull)
@@ -532,6 +555,7 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
         (pull->request == 0 && peer->flow != NULL && peer->flow->pushes > 0) ||
         (!flows && !flows_may_send(node)))
         return GOSSIP_DATAGRAM_LIMITED;
+    withhold(node, peer, &copy);
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
     if (*ret_error >= 0)
         *ret_error = serve_window(node, peer->flow, &copy);

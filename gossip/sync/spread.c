@@ -12,9 +12,11 @@
 #include "gossip/state/pace.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/forward.h"
 #include "gossip/sync/relay.h"
 #include "gossip/sync/reports.h"
 #include "gossip/sync/serve.h"
+#include "gossip/sync/uplink.h"
 #include "gossip/sync/window.h"
 
 enum {
@@ -310,12 +312,6 @@ uint64_t spread_deadline(const struct gossip_node *node)
                                                                           : node->pace.tell_ms;
 }
 
-static bool are_apart(const struct peer *a, const struct peer *b)
-{
-    return !presence_peer_hears(&a->spread, b->certificate.node) ||
-           !presence_peer_hears(&b->spread, a->certificate.node);
-}
-
 int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
                   bool is_new)
 {
@@ -334,7 +330,7 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
         struct peer *peer = node->peers.items[i];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->has_left || i == source ||
-            (source != NO_PEER && !peer_leans(peer) && !are_apart(node->peers.items[source], peer)))
+            (source != NO_PEER && !peer_leans(peer) && !presence_are_apart(node->peers.items[source], peer)))
             continue;
         if (is_new &&
             (record->type == GOSSIP_SIGNED_EVICTION || record->type == GOSSIP_SIGNED_CERTIFICATE))
@@ -357,7 +353,7 @@ static bool passes_on(const struct gossip_node *node, const struct author *autho
         peer_declines_pushes(&peer->spread, author->stored.number) ||
         memcmp(peer->certificate.key, author->stored.key, GOSSIP_KEY_SIZE) == 0)
         return false;
-    return are_apart(source, peer);
+    return presence_are_apart(source, peer);
 }
 
 /* Whether peer hears at most half of the other nodes. Then few nodes could bring it an event that
@@ -370,15 +366,36 @@ static bool is_remote(const struct gossip_node *node, const struct peer *peer)
                                    : count >= node->peers.count + node->peers.out_count;
 }
 
-/* Pushes the events of an author from first on, if they have at most so many bytes. With is_own, to
- * the peers that get our own events. */
-static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, size_t limit,
-                       bool is_own)
+/* Who gets a push. */
+enum audience {
+    TO_THE_APART, /* Those that the source of the events does not reach. */
+    TO_ALL,       /* All peers but the author, directly or by relays. */
+    TO_FORWARDER, /* Our forwarder, and the peers that it does not hear. */
+};
+
+/* A write that waits for members also goes to the monitor, so that two have it as soon as they
+ * would by direct pushes. */
+static void share_with_forwarder(const struct gossip_node *node, enum relay_part *ret_parts)
 {
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+        bool is_awaited = node->receipts.is_hurried && peer->number == node->forwarding.monitor;
+
+        ret_parts[i] = peer->state == GOSSIP_PEER_ALIVE && (is_awaited || !forward_covers(node, peer))
+                           ? RELAY_FOR_IT
+                           : RELAY_NOTHING;
+    }
+}
+
+/* Pushes the events of an author from first on, if they have at most so many bytes. */
+static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, size_t limit,
+                       enum audience audience)
+{
+    bool is_own = audience != TO_THE_APART;
     const struct author *author = node->authors.items[number];
     enum relay_part *parts;
     uint32_t *receivers;
-    uint64_t room = is_own && number == node->self ? ROOMY_PUSH_MAX : 0;
+    uint64_t room = is_own && limit == PUSH_MAX ? ROOMY_PUSH_MAX : 0;
     size_t count = 0;
 
     if ((node->lasting.without & WITHOUT_PUSH) != 0)
@@ -389,7 +406,11 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
     receivers = arena_alloc(&node->batch.arena, node->peers.met_count * sizeof(*receivers) + 1);
     if (parts == NULL || receivers == NULL)
         return GOSSIP_ERR_NOMEM;
-    relay_share_out(node, is_own ? NO_PEER : author->source, parts);
+    if (audience == TO_FORWARDER)
+        share_with_forwarder(node, parts);
+    else
+        relay_share_out(node, is_own ? NO_PEER : author->source,
+                        peers_find_key(&node->peers, author->stored.key), parts);
     for (uint32_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
@@ -408,7 +429,9 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         if (!flow_admit_push(node, peer))
             continue;
         receivers[count++] = peer->number;
-        room = least(room, parts[i] == RELAY_FOR_GROUP ? 0 : flow_push_room(peer));
+        /* The forwarder gets large events whole on any link: all others wait for it. */
+        if (audience != TO_FORWARDER || peer->number != node->forwarding.forwarder)
+            room = least(room, parts[i] == RELAY_FOR_GROUP ? 0 : flow_push_room(peer));
     }
     limit = (size_t)most(room, limit);
     return count == 0 ? GOSSIP_OK : serve_push(node, number, first, limit, receivers, count);
@@ -447,37 +470,82 @@ static int push_causes(struct gossip_node *node)
         if (first > node->deliveries.causes.counters[i])
             continue;
         author->named = node->deliveries.causes.counters[i];
-        if (author->selective_until > node->now_ms && author->stored.cut == 0)
-            error = push_author(node, author->stored.number, first, CAUSES_MAX, true);
+        if (author->selective_until > node->now_ms && author->stored.cut == 0 &&
+            !uplink_is_dear(node))
+            error = push_author(node, author->stored.number, first, CAUSES_MAX, TO_ALL);
     }
     deliver_note_pushed(node);
     return error;
 }
 
-int spread_push_rest(struct gossip_node *node)
+/* A new forwarder gets the whole line. The peers that it hears get from it what still waits here. */
+static void clear_line(struct gossip_node *node)
+{
+    if (!forward_take_change(node))
+        return;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && forward_covers(node, peer))
+            flow_drop_waiting(node, peer);
+    }
+    if (node->uplink.is_narrow)
+        flow_widen(node->peers.items[node->forwarding.forwarder], node->uplink.capacity);
+}
+
+/* Pushes the own events that wait. */
+static int push_own(struct gossip_node *node, bool may_wait)
 {
     struct spread_gathered *gathered = &node->gathered;
     uint64_t first = gathered->first;
+    bool is_forwarded;
     int error;
 
     if (first == 0)
         return GOSSIP_OK;
+    is_forwarded = (node->lasting.without & WITHOUT_PUSH) == 0 &&
+                   forward_take(node, gathered->author, first, gathered->bytes) != NO_PEER;
+    clear_line(node);
+    if (may_wait && forward_is_sought(node)) {
+        gathered->next_ms = node->now_ms + uplink_gather_ms(node);
+        return GOSSIP_OK;
+    }
     gathered->first = 0;
     gathered->bytes = 0;
-    gathered->next_ms = node->now_ms + (uint64_t)GATHER_MS * active_authors(node);
-    error = push_author(node, gathered->author, first, PUSH_MAX, true);
+    gathered->next_ms = node->now_ms + most((uint64_t)GATHER_MS * active_authors(node), uplink_gather_ms(node));
+    error = push_author(node, gathered->author, first, PUSH_MAX, is_forwarded ? TO_FORWARDER : TO_ALL);
     return error < 0 ? error : push_causes(node);
+}
+
+int spread_push_rest(struct gossip_node *node)
+{
+    int error = push_own(node, false);
+    uint64_t first = forward_stop(node);
+
+    return error < 0 || first == 0
+               ? error
+               : push_author(node, node->forwarding.author, first, PUSH_MAX, TO_ALL);
+}
+
+/* The size of an author's events in this batch. */
+static uint64_t bytes_in_batch(const struct batch *batch, const struct author *author)
+{
+    uint64_t bytes = 0;
+
+    for (ptrdiff_t i = author->batch_first; i != NO_INDEX; i = batch->events[i].next)
+        bytes += batch->records[batch->events[i].record].as.event.body_size;
+    return bytes;
 }
 
 /* Adds the own events of this batch to those that wait. */
 static int gather(struct gossip_node *node)
 {
     const struct author *self = node->authors.items[node->self];
-    const struct batch *batch = &node->batch;
+    uint64_t bytes = bytes_in_batch(&node->batch, self);
     struct spread_gathered *gathered = &node->gathered;
 
     if (gathered->first != 0 && gathered->author != node->self) {
-        int error = spread_push_rest(node); /* A new epoch has begun. */
+        int error = push_own(node, false); /* A new epoch has begun. */
 
         if (error < 0)
             return error;
@@ -486,8 +554,8 @@ static int gather(struct gossip_node *node)
         gathered->author = node->self;
         gathered->first = self->saved + 1;
     }
-    for (ptrdiff_t i = self->batch_first; i != NO_INDEX; i = batch->events[i].next)
-        gathered->bytes += batch->records[batch->events[i].record].as.event.body_size;
+    gathered->bytes += bytes;
+    uplink_note_events(node, bytes);
     return GOSSIP_OK;
 }
 
@@ -498,23 +566,43 @@ static int push_gathered(struct gossip_node *node)
     if (node->now_ms < gathered->next_ms && gathered->bytes < GATHER_BYTES &&
         !node->receipts.is_hurried)
         return GOSSIP_OK;
-    return spread_push_rest(node);
+    return push_own(node, true);
+}
+
+/* Passes on the events of another author that this batch has delivered. */
+static int pass_on(struct gossip_node *node, uint32_t number)
+{
+    const struct author *author = node->authors.items[number];
+    bool is_asked = author->source < node->peers.count &&
+                    forward_is_asked(node, node->peers.items[author->source], number);
+
+    if (is_asked)
+        uplink_note_events(node, bytes_in_batch(&node->batch, author));
+    return push_author(node, number, author->saved + 1, PUSH_MAX, is_asked ? TO_ALL : TO_THE_APART);
 }
 
 int spread_push(struct gossip_node *node)
 {
+    uint32_t requested = NO_AUTHOR;
+    uint64_t first;
+
     if (!node_keeps_events(node))
         return GOSSIP_OK; /* An observer holds no events to push. */
+    clear_line(node);
+    if (forward_take_request(node, &requested, &first)) {
+        int error = push_author(node, requested, first, PUSH_MAX, TO_ALL);
+
+        if (error < 0)
+            return error;
+    }
     for (size_t i = 0; i < node->batch.event_count; i++) {
         uint32_t number = node->batch.records[node->batch.events[i].record].as.event.author;
         const struct author *author = node->authors.items[number];
         int error;
 
-        if (author->batch_first != (ptrdiff_t)i)
+        if (author->batch_first != (ptrdiff_t)i || (first != 0 && number == requested))
             continue; /* Pushes once for each author. */
-        error = number == node->self
-                    ? gather(node)
-                    : push_author(node, number, author->saved + 1, PUSH_MAX, false);
+        error = number == node->self ? gather(node) : pass_on(node, number);
         if (error < 0)
             return error;
     }

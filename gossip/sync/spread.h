@@ -2,7 +2,7 @@
  * Passing on: how a new event reaches nodes that its author does not reach. The author pushes the
  * event to all nodes that it hears. A node that delivers the event passes it on, but only between
  * two peers that do not hear each other. For that, nodes tell each other whom they hear. In a full
- * mesh nobody passes on anything.
+ * mesh nobody passes on anything, unless a writer on a narrow line has asked for that (forward.h).
  *
  * If events of an author reach a node by several ways, the node prunes all but one. What is left is
  * a tree for each author, as in Plumtree (Leitao, Pereira and Rodrigues, "Epidemic Broadcast
@@ -50,7 +50,8 @@ int spread_push(struct gossip_node *node);
 int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
                   bool is_new);
 
-/* Pushes the own events that still wait. IO, DAMAGED, NOMEM. */
+/* The node stops. Pushes the own events that still wait, and to all peers those that a forwarder
+ * may not have passed on. IO, DAMAGED, NOMEM. */
 int spread_push_rest(struct gossip_node *node);
 
 int spread_time(struct gossip_node *node);

@@ -28,6 +28,7 @@ class Options(TypedDict, total=False):
     keep: Time | Sequence[Time]
     store_max: Amount
     rate_max: Amount
+    single_copy: bool | None
     absent_after: Time
     budget: str | Sequence[str] | None
     log_format: Literal["logfmt", "json"] | None

@@ -2,6 +2,7 @@
 links = [support, campaign]
 environment = worlds
 programs = {
+  'access': {'suites': ['long'], 'quick': false},
   'admit_evict': {},
   'answers': {'suites': ['long']},
   'budgets': {'suites': ['long']},

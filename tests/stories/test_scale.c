@@ -46,7 +46,7 @@ static void late_joiner(struct story *story)
     world_start(world, 2);
     assert_true(world_run_until(world, world_agrees, 300 * STORY_SECOND_MS));
     stats = story_stats(world, 2);
-    assert_true(stats.pulls > 1); /* It is more than one window. */
+    assert_true(stats.bytes_received > 2 * 65536); /* It is more than one window of an answer. */
     assert_int_equal(gossip_verify(world_gossip(world, 2), NULL, NULL, NULL), 0);
     story_end(story);
 }

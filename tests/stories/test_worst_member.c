@@ -259,7 +259,7 @@ static void test_one_member_at_its_worst(void **state)
                       " deeds, %" PRIu64 " signatures, %" PRIu64 " datagrams, %" PRIu64
                       " bytes read\n",
                       world_wrong_name(kind), within(&with, 99), with.late_ms[DELIVERIES - 1],
-                      with.deeds, excess(with.verified, without.verified), with.sent - without.sent,
+                      with.deeds, excess(with.verified, without.verified), excess(with.sent, without.sent),
                       excess(with.read_bytes, without.read_bytes));
         assert_true(with.deeds > EVENTS);
         assert_int_equal(with.deliveries, DELIVERIES);
@@ -278,9 +278,9 @@ static void test_one_member_at_its_worst(void **state)
         assert_in_range(with.forged, 0, NODES * (AT_ONCE + MINUTES + 1) * SEALS_A_MINUTE);
         assert_in_range(excess(with.verified, without.verified), 0, 5 * with.deeds);
         /* Three datagrams, and an ack for every second part among them. */
-        assert_in_range(with.sent - without.sent, 0, 4 * with.deeds);
+        assert_in_range(excess(with.sent, without.sent), 0, 4 * with.deeds);
         /* An event that a node has stored may also have come along with an honest one. */
-        assert_in_range(with.sent_bytes - without.sent_bytes, 0,
+        assert_in_range(excess(with.sent_bytes, without.sent_bytes), 0,
                         1500 * with.deeds +
                             WRONG_SIZE * (with.saved_events - without.saved_events));
         assert_in_range(excess(with.read_bytes, without.read_bytes), 0, 16384 * with.deeds);

@@ -49,7 +49,9 @@ LAYERS = {
 # The files of gossip/sync/, from the lowest row to the highest. A file calls only files in lower
 # rows, and those in its own string, with which it forms a circle.
 SYNC_ROWS = [
-    ["congestion", "window", "relay", "catch_up", "reboot", "records_first", "pruned_branch"],
+    ["congestion", "window", "relay", "catch_up", "reboot", "records_first", "pruned_branch",
+     "race", "uplink"],
+    ["forward"],
     ["flow serve", "readiness"],
     ["spread", "pages"],
     ["pull", "audit", "authentication"],
@@ -196,6 +198,9 @@ FIELD_OWNERS = {
     "publish/stored_branches": ["reissue.branch_search"],
     "publish/reissue": ["reissue"],
     "sync/pruned_branch": ["reissue.pages_ms"],
+    "sync/forward": ["gossip_node.forwarding", "forwarding", "forward_peer", "forward_watch"],
+    "sync/race": ["pull.race", "race_entry"],
+    "sync/uplink": ["uplink", "second"],
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],
     "floors/compaction": ["floor.compaction", "floor.compaction_from"],

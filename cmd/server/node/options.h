@@ -26,6 +26,7 @@ struct node_options {
     uint64_t store_percent; /* Of the volume; the server makes node.store_max of it. 0: none. */
     const char *advertise;  /* NULL: none. */
     uint8_t restorable;     /* Bits of enum gossip_option_flag. */
+    bool is_single_copy;
     uint64_t unheard_ms;    /* 0: never. */
     const char *http_text;
     bool is_http_open;

@@ -1,0 +1,33 @@
+/*
+ * The uplink: is the node's own line too narrow for what it pushes? Congestion control sees each
+ * peer alone (congestion.h), but a site has one line for all of them.
+ *
+ * If the flows to most peers are congested at the same time, the queue is probably at our end. The
+ * line then counts as narrow, and what the peers acked in the best second is its capacity. A narrow
+ * writer gathers its events into full datagrams, and sends one copy of them (forward.h).
+ *
+ * The line counts as wide again once direct pushes would have needed less than half of the capacity
+ * for a while. The line itself may also get better, which only a trial shows. So a node that keeps
+ * writing tries direct pushes again after two minutes, and then less and less often.
+ */
+#ifndef GOSSIP_UPLINK_H
+#define GOSSIP_UPLINK_H
+
+#include "gossip/state/state.h"
+
+/* A peer has acked so many bytes. */
+void uplink_note_acked(struct gossip_node *node, uint64_t bytes);
+
+/* The node has new events of this size for all its peers. Judges the line. */
+void uplink_note_events(struct gossip_node *node, uint64_t bytes);
+
+/* Whether the node should send as few bytes as it can: its line is narrow, or paid by the byte. */
+bool uplink_is_dear(const struct gossip_node *node);
+
+/* Whether the line was narrow in the last minutes, even if it has had little to carry since. */
+bool uplink_was_narrow(const struct gossip_node *node);
+
+/* How long own events wait for more on a dear line, so that they share datagrams and a seal. */
+uint64_t uplink_gather_ms(const struct gossip_node *node);
+
+#endif

@@ -1,0 +1,415 @@
+/*
+ * A site behind one line that all its peers share: it pays for each event about once, as a writer
+ * and as a reader, and no peer on which it relies can hold events back for long.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "gossip/library/service.h"
+#include "gossip/state/state.h"
+#include "tests/campaign/site.h"
+
+enum { NODES = 10, SITE = NODES - 1, SEEDS = 3, MEGABYTE = 1000000 };
+
+static const struct virtual_access wide;
+static const struct virtual_access megabit = {
+    .down = 10000 * ACCESS_KBIT, .up = 1000 * ACCESS_KBIT, .queue_ms = ACCESS_QUEUE_MS};
+
+#define SITE_STORY(name)                                                                           \
+    static void test_##name(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        story_tell_over(name, WORLD_MEMORY, SEEDS);                                                \
+    }
+
+static struct world *begin(struct story *story, unsigned nodes, const struct virtual_access *site)
+{
+    struct world *world =
+        story_begin_with(story, nodes, &(struct world_options){.payload_max = MEGABYTE});
+
+    site_connect(world, site, &wide);
+    return world;
+}
+
+static struct gossip_node *core_of(struct world *world, unsigned node)
+{
+    return world_gossip(world, node)->node;
+}
+
+/* The node behind a peer number of the site. */
+static unsigned node_of(struct world *world, uint32_t peer)
+{
+    assert_int_not_equal(peer, NO_PEER);
+    return world_find_key(world, core_of(world, site_node(world))->peers.items[peer]->certificate.key);
+}
+
+static const struct forwarding *forwarding_of(struct world *world)
+{
+    return &core_of(world, site_node(world))->forwarding;
+}
+
+static struct site_figures fill_half(struct world *world, const struct virtual_access *link,
+                                     size_t size)
+{
+    struct site_figures figures = site_write(
+        world, &(struct site_writing){size, link->up / 2, 10 * STORY_SECOND_MS, 10 * STORY_SECOND_MS});
+
+    assert_true(figures.is_done);
+    return figures;
+}
+
+static void narrow_writer_sends_one_copy(struct story *story)
+{
+    for (unsigned i = 0; i < (story_is_short() ? 2 : 4); i++) {
+        struct world *world = begin(story, i < 2 ? NODES : 30, &megabit);
+        struct site_figures figures = fill_half(world, &megabit, i % 2 == 0 ? 200 : 60000);
+
+        assert_in_range(figures.up_percent + figures.down_percent, 95, 150);
+        assert_in_range(figures.median_ms, 1, 1000);
+        story_end(story);
+    }
+}
+
+static void writer_on_lte_keeps_up(struct story *story)
+{
+    struct world *world = begin(story, NODES, &access_profiles[ACCESS_LTE]);
+    struct site_figures figures = fill_half(world, &access_profiles[ACCESS_LTE], 60000);
+
+    assert_in_range(figures.up_percent + figures.down_percent, 95, 150);
+    assert_in_range(figures.median_ms, 1, 500);
+    story_end(story);
+}
+
+static void writer_returns_to_direct_pushes(struct story *story)
+{
+    struct world *world = begin(story, NODES, &megabit);
+
+    /* It writes less. */
+    fill_half(world, &megabit, 60000);
+    assert_int_not_equal(forwarding_of(world)->forwarder, NO_PEER);
+    site_write(world, &(struct site_writing){200, 500, 0, 40 * STORY_SECOND_MS});
+    assert_int_equal(forwarding_of(world)->forwarder, NO_PEER);
+
+    /* Its line gets better. */
+    fill_half(world, &megabit, 60000);
+    assert_int_not_equal(forwarding_of(world)->forwarder, NO_PEER);
+    virtual_network_set_access(world_network(world), SITE, &wide);
+    site_write(world, &(struct site_writing){6000, megabit.up / 10, 0, 4 * STORY_MINUTE_MS});
+    assert_int_equal(forwarding_of(world)->forwarder, NO_PEER);
+    story_end(story);
+}
+
+static void wide_writer_pushes_directly(struct story *story)
+{
+    struct world *world = begin(story, NODES, &wide);
+
+    assert_in_range(fill_half(world, &megabit, 60000).longest_ms, 1, 10);
+    assert_int_equal(forwarding_of(world)->forwarder, NO_PEER);
+    story_end(story);
+}
+
+/* The first nodes and the site run with --single-copy. The site has chosen its forwarder. */
+static struct world *begin_metered(struct story *story, unsigned also_metered)
+{
+    struct world *world = begin(story, NODES, &access_profiles[ACCESS_BUFFERBLOAT]);
+
+    for (unsigned i = 0; i < NODES; i++) {
+        if (i < also_metered || i == SITE)
+            core_of(world, i)->options.flags |= GOSSIP_SINGLE_COPY;
+    }
+    world_run(world, 5 * STORY_MINUTE_MS);
+    return world;
+}
+
+static void option_sends_one_copy_from_the_start(struct story *story)
+{
+    struct world *world = begin_metered(story, 0);
+    struct site_figures figures = site_write(world, &(struct site_writing){8000, 8000, 0, 1});
+
+    assert_in_range(figures.up_percent, 95, 120);
+    assert_in_range(figures.longest_ms, 1, 150);
+    story_end(story);
+}
+
+static void metered_peers_are_chosen_last(struct story *story)
+{
+    struct world *world = begin_metered(story, NODES - 2);
+
+    story_tells(world, SITE, "x");
+    assert_int_equal(node_of(world, forwarding_of(world)->forwarder), NODES - 2);
+    story_end(story);
+}
+
+static bool all_have(struct world *world, uint64_t seq, unsigned but)
+{
+    for (unsigned i = 0; i < SITE; i++) {
+        if (i != but && story_have(world, i, SITE) < seq)
+            return false;
+    }
+    return true;
+}
+
+/* Loses what could be an event on its way from one node to all others but one. */
+static bool lose_large(void *context, unsigned from, unsigned to,
+                       const struct gossip_datagram *datagram)
+{
+    const struct story_lost *lost = context;
+
+    return from == lost->from && to != lost->to && datagram->size > 700;
+}
+
+static void forwarder_cannot_hold_events_back(struct story *story)
+{
+    enum { DIES, STALLS, IS_FULL, PASSES_NOTHING, SERVES_ONLY_MONITOR, WAYS };
+    static const char payload[600];
+
+    for (unsigned way = 0; way < WAYS; way++) {
+        struct world *world = begin_metered(story, 0);
+        uint64_t seq = story_tells(world, SITE, "x");
+        struct story_lost lost = {node_of(world, forwarding_of(world)->forwarder), NODES};
+
+        world_run(world, 5 * STORY_MINUTE_MS);
+        if (way == SERVES_ONLY_MONITOR)
+            lost.to = node_of(world, forwarding_of(world)->monitor);
+        if (way == DIES)
+            world_kill(world, lost.from, VIRTUAL_DAMAGE_NONE);
+        else if (way == STALLS)
+            world_pause(world, lost.from);
+        else if (way == IS_FULL)
+            world_fail_saves(world, lost.from, GOSSIP_ERR_FULL);
+        else
+            world_set_tap(world, lose_large, &lost);
+        assert_true(world_publish(world, SITE, payload, sizeof(payload)));
+        world_run(world, 25);
+        assert_false(all_have(world, seq + 1, lost.from));
+        world_run(world, 4975);
+        if (!all_have(world, seq + 1, lost.from))
+            fail_msg("in way %u, some node lacks the event after 5 s", way);
+        story_end(story);
+    }
+}
+
+static void put_and_stop_needs_no_forwarder(struct story *story)
+{
+    struct world *world = begin_metered(story, 0);
+    uint64_t seq = story_tells(world, SITE, "x");
+    unsigned forwarder = node_of(world, forwarding_of(world)->forwarder);
+
+    world_run(world, STORY_MINUTE_MS);
+    world_kill(world, forwarder, VIRTUAL_DAMAGE_NONE);
+    assert_true(world_publish(world, SITE, "y", 1));
+    world_run(world, 5);
+    world_stop(world, SITE);
+    world_run(world, 200);
+    world_start(world, SITE); /* story_have() asks it for its author. */
+    assert_true(all_have(world, seq + 1, forwarder));
+    story_end(story);
+}
+
+static void write_that_waits_for_members_is_as_fast(struct story *story)
+{
+    struct world *world = begin_metered(story, 0);
+    uint64_t begun_ms = world_now(world);
+
+    assert_int_equal(world_tell_with(world, SITE,
+                                     &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                                  .data = "x",
+                                                                  .data_size = 1,
+                                                                  .received_by = 2}),
+                     GOSSIP_OK);
+    assert_in_range(world_now(world) - begun_ms, 30, 80);
+    story_end(story);
+}
+
+/* The forwarder does not hear two nodes, and nobody else does either. */
+static void peers_that_the_forwarder_does_not_hear_get_pushes(struct story *story)
+{
+    struct world *world = begin_metered(story, 0);
+    struct site_figures figures;
+
+    for (unsigned i = 0; i < 2 * SITE; i++) {
+        if (i % SITE != i / SITE)
+            story_unlink(world, i / SITE, i % SITE);
+    }
+    world_run(world, 10 * STORY_MINUTE_MS);
+    figures = site_write(world, &(struct site_writing){8000, 8000, 0, 10 * STORY_SECOND_MS});
+    assert_in_range(figures.longest_ms, 1, 400);
+    assert_in_range(figures.up_percent, 290, 400);
+    story_end(story);
+}
+
+static void slow_reader_fetches_each_event_once(struct story *story)
+{
+    static const struct {
+        unsigned nodes;
+        size_t size;
+        uint64_t percent;
+    } cases[] = {{NODES, 200, 150}, {NODES, 60000, 150}, {NODES, MEGABYTE, 160}, {30, 60000, 250}};
+
+    for (unsigned i = 0; i < (story_is_short() ? 2 : 4); i++) {
+        struct world *world = begin(story, cases[i].nodes, &access_profiles[ACCESS_2G]);
+        struct site_figures figures = site_catch_up(world, MEGABYTE / cases[i].size, cases[i].size);
+
+        assert_true(figures.is_done);
+        assert_in_range(figures.up_percent + figures.down_percent, 95, cases[i].percent);
+        story_end(story);
+    }
+}
+
+/* The first source sends 2 kB a second, so its event would take eight minutes. */
+static void trickling_source_is_overtaken(struct story *story)
+{
+    static const uint8_t payload[MEGABYTE];
+    struct world *world = begin(story, 3, &access_profiles[ACCESS_LTE]);
+    uint64_t seq = story_have(world, 0, 0) + 1;
+
+    world_stop(world, 2);
+    assert_true(world_publish(world, 0, payload, sizeof(payload)));
+    story_await(world, 1, 0, seq);
+    core_of(world, 0)->options.rate_max = GOSSIP_RATE_LEAST;
+    story_unlink(world, 1, 2);
+    world_start(world, 2);
+    world_run(world, 5 * STORY_SECOND_MS);
+    assert_int_equal(core_of(world, 2)->runs.count, 1);
+    story_link(world, 1, 2);
+    world_run(world, 30 * STORY_SECOND_MS);
+    assert_int_equal(story_have(world, 2, 0), seq);
+    story_end(story);
+}
+
+/* Loses each copy of the part that ends the first run, for a while. */
+struct tail_loss {
+    struct world *world;
+    uint64_t until_ms;
+    size_t size;
+};
+
+static bool lose_tail(void *context, unsigned from, unsigned to,
+                      const struct gossip_datagram *datagram)
+{
+    struct tail_loss *loss = context;
+    const struct gossip_node *reader = core_of(loss->world, 1);
+    const struct run *first = reader->runs.first;
+
+    (void)to;
+    if (from != 0 || first == NULL || world_now(loss->world) >= loss->until_ms)
+        return false;
+    if (loss->size == 0 && datagram->size > 300 && datagram->size < 1100 &&
+        run_arrived(first) > first->size / 2)
+        loss->size = datagram->size;
+    return datagram->size == loss->size;
+}
+
+static void large_runs_wait_for_a_lost_part(struct story *story)
+{
+    static const uint8_t payload[MEGABYTE];
+    struct world *world = begin(story, 2, &access_profiles[ACCESS_BUFFERBLOAT]);
+    struct tail_loss loss = {world};
+
+    world_stop(world, 1);
+    for (unsigned i = 0; i < 14; i++) {
+        assert_true(world_publish(world, 0, payload, sizeof(payload)));
+        world_run(world, i % 2 * 10); /* Two events make one run. */
+    }
+    world_start(world, 1);
+    loss.until_ms = world_now(world) + 15 * STORY_SECOND_MS;
+    world_set_tap(world, lose_tail, &loss);
+    assert_true(world_run_until(world, world_agrees, 2 * STORY_MINUTE_MS));
+    assert_int_not_equal(loss.size, 0);
+    assert_int_equal(story_stats(world, 1).dropped, 0);
+    story_end(story);
+}
+
+static void acks_fit_a_narrow_uplink(struct story *story)
+{
+    const struct virtual_access *link = &access_profiles[ACCESS_ASYMMETRIC];
+    struct site_figures figures = site_catch_up(begin(story, 2, link), 100, 60000);
+
+    assert_in_range(figures.took_ms, 3000, 2 * site_needed(100, 60000) * 1000 / link->down);
+    story_end(story);
+}
+
+static void long_queue_stays_short(struct story *story)
+{
+    struct world *world = begin(story, NODES, &access_profiles[ACCESS_BUFFERBLOAT]);
+
+    assert_in_range(site_catch_up(world, 200, 60000).queued_ms, 1, 120);
+    story_end(story);
+}
+
+/* The sender saves 80 events a second on a disk that takes 10 ms, so it often wakes late. */
+static void busy_sender_fills_the_link(struct story *story)
+{
+    static const uint8_t payload[60000];
+    struct world *world = story_begin(story, 2);
+    uint64_t begun_ms;
+
+    story_await(world, 1, 0, story_tells(world, 0, "x"));
+    world_stop(world, 1);
+    for (unsigned i = 0; i < 100; i++) {
+        assert_true(world_publish(world, 0, payload, sizeof(payload)));
+        world_run(world, 10);
+    }
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = 45, .bandwidth = 1250000});
+    world_slow_disk(world, 0, 10);
+    begun_ms = world_now(world);
+    world_start(world, 1);
+    while (story_have(world, 1, 0) <= 100 && world_now(world) < begun_ms + 9000) {
+        world_publish(world, 0, payload, 100);
+        world_run(world, 12);
+    }
+    assert_true(story_have(world, 1, 0) > 100);
+    story_end(story);
+}
+
+SITE_STORY(narrow_writer_sends_one_copy)
+SITE_STORY(writer_on_lte_keeps_up)
+SITE_STORY(writer_returns_to_direct_pushes)
+SITE_STORY(wide_writer_pushes_directly)
+SITE_STORY(option_sends_one_copy_from_the_start)
+SITE_STORY(metered_peers_are_chosen_last)
+SITE_STORY(forwarder_cannot_hold_events_back)
+SITE_STORY(put_and_stop_needs_no_forwarder)
+SITE_STORY(write_that_waits_for_members_is_as_fast)
+SITE_STORY(peers_that_the_forwarder_does_not_hear_get_pushes)
+SITE_STORY(slow_reader_fetches_each_event_once)
+SITE_STORY(trickling_source_is_overtaken)
+SITE_STORY(large_runs_wait_for_a_lost_part)
+SITE_STORY(acks_fit_a_narrow_uplink)
+SITE_STORY(long_queue_stays_short)
+
+static void test_busy_sender_fills_the_link(void **state)
+{
+    (void)state;
+    story_tell_over(busy_sender_fills_the_link, WORLD_SQLITE, SEEDS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(narrow_writer_sends_one_copy),
+        STORY_TEST(writer_on_lte_keeps_up),
+        STORY_TEST(writer_returns_to_direct_pushes),
+        STORY_TEST(wide_writer_pushes_directly),
+        STORY_TEST(option_sends_one_copy_from_the_start),
+        STORY_TEST(metered_peers_are_chosen_last),
+        STORY_TEST(forwarder_cannot_hold_events_back),
+        STORY_TEST(put_and_stop_needs_no_forwarder),
+        STORY_TEST(write_that_waits_for_members_is_as_fast),
+        STORY_TEST(peers_that_the_forwarder_does_not_hear_get_pushes),
+        STORY_TEST(slow_reader_fetches_each_event_once),
+        STORY_TEST(trickling_source_is_overtaken),
+        STORY_TEST(large_runs_wait_for_a_lost_part),
+        STORY_TEST(acks_fit_a_narrow_uplink),
+        STORY_TEST(long_queue_stays_short),
+        STORY_TEST(busy_sender_fills_the_link),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
