@@ -95,13 +95,17 @@ static void perform(struct campaign *campaign, const struct action *action)
     struct world *world = campaign->world;
     struct virtual_network *network = world_network(world);
     unsigned node = action->node;
+    struct action aimed = *action;
 
     /* A shrunk plan can have fewer nodes than its actions name. */
     if (action->is_dropped || node >= world_nodes(world) || action->other >= world_nodes(world) ||
         !world_is_sound(world))
         return;
-    campaign->coverage.actions[action->kind]++;
     writers_begin(campaign->writers, action);
+    node = aimed.node = access_aim(campaign, action);
+    if (node == UINT_MAX)
+        return;
+    campaign->coverage.actions[action->kind]++;
     switch (action->kind) {
     case ACTION_PUBLISH:
         publish(campaign, action);
@@ -281,12 +285,15 @@ static void perform(struct campaign *campaign, const struct action *action)
     case ACTION_REBOOT:
         world_reboot(world, node);
         break;
+    case ACTION_ACCESS:
+        access_set(campaign, node, &action->access);
+        break;
     case ACTIONS:
         break;
     }
     if (world->nodes[node].disk_is != CHECKER_AS_IT_WAS)
         campaign->nodes[node].is_complete = false;
-    living_note(campaign, action);
+    living_note(campaign, &aimed);
 }
 
 /* Starts all nodes that have ended, as their users would. A clone that has stopped is put away
@@ -424,11 +431,12 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 }
 
 /* All nodes must agree within the plan's time and one second more for every 16 KiB of events,
- * because a node may have to fetch them all over bad links. */
+ * because a node may have to fetch them all over bad links. Narrow access links add their time. */
 static void require_agreement(struct campaign *campaign)
 {
-    uint64_t bound_ms =
-        campaign->plan->quiet_ms + campaign->published_bytes / FETCHED_BYTES_A_MILLISECOND;
+    uint64_t bound_ms = campaign->plan->quiet_ms +
+                        campaign->published_bytes / FETCHED_BYTES_A_MILLISECOND +
+                        access_extra_ms(campaign);
     uint64_t began = world_now(campaign->world);
     uint64_t end = began + bound_ms;
     uint64_t took;
@@ -718,6 +726,8 @@ static void judge_end(struct campaign *campaign)
     calm_wrongs(campaign, ~(1u << WRONG_EVENTS | 1u << WRONG_EPOCHS));
     retire_all_left(campaign);
     require_agreement(campaign);
+    access_end(
+        campaign); /* Lines are no fault, but the bounds of a quiet cluster assume no loss. */
     retire_all_left(campaign);
     calm_wrongs(campaign, 0);
     if (world_is_sound(world) && campaign->is_apart)
@@ -758,12 +768,22 @@ static void judge_end(struct campaign *campaign)
     }
     if (world_is_sound(world) && plan->is_joint && plan->options.seed % 2 == 0)
         return_move_all(campaign);
+    if (world_is_sound(world) && plan->has_access) {
+        end_faults(world);
+        access_require_thrift(campaign);
+        world_examine(world);
+    }
 }
 
 static void observe(void *context, unsigned node)
 {
-    ready_judge(context, node);
-    living_judge_removals(context, node);
+    struct campaign *campaign = context;
+
+    access_observe(campaign, node);
+    if (!campaign->plan->is_joint)
+        return;
+    ready_judge(campaign, node);
+    living_judge_removals(campaign, node);
 }
 
 /* A judged world is quiet, but a lab script may end at any moment. So the nodes get work again, and
@@ -806,10 +826,10 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     for (unsigned i = 0; i < options.nodes; i++)
         limits_draw(&campaign, i);
     world_set_tap(world, traffic_pass, &campaign);
-    if (plan->is_joint) {
+    if (plan->is_joint || plan->has_access)
         world_set_observer(world, observe, &campaign);
+    if (plan->is_joint)
         world_set_application(world, living_judge_event, &campaign);
-    }
     world_set_narrator(world, narrator, context);
     virtual_network_set_default(world_network(world), &plan->links);
     for (size_t i = 0; i < plan->action_count; i++) {
@@ -982,6 +1002,12 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(node_keys, "joint: node keys renewed");
     COUNT(cluster_keys, "joint: cluster keys renewed");
     COUNT(network.lost_at_nats, "joint: lost at NATs");
+    COUNT(forwarders, "access: forwarders chosen");
+    COUNT(forwarders_replaced, "access: forwarders replaced");
+    COUNT(forwarders_lying, "access: the rogue chosen");
+    COUNT(forwarders_hit, "access: faults of forwarders");
+    COUNT(single_copies, "access: writers held to one copy");
+    COUNT(catch_ups, "access: catch-ups judged");
     COUNT(excused_runs, "seeds with an excuse");
     COUNT(checker.forks_past_strangers, "forks past forgotten members");
     COUNT(checker.finals, "puts judged at the end");
@@ -1003,9 +1029,10 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(world.evictions, "fault: evictions");
     for (enum world_wrong i = 0; i < WRONGS; i++) {
         snprintf(name, sizeof(name), "%s wrong %s",
-                 i < WRONG_RECEIPTS ? "fault: a member's"
-                 : i < WRONG_ACKS   ? "retention:"
-                                    : "layouts:",
+                 i < WRONG_RECEIPTS   ? "fault: a member's"
+                 : i < WRONG_ACKS     ? "retention:"
+                 : i < WRONG_FORWARDS ? "layouts:"
+                                      : "access:",
                  world_wrong_name(i));
         COUNT(rogue.wrongs[i], name);
     }

@@ -52,6 +52,12 @@ struct campaign_coverage {
     uint64_t ready;    /* Processes. */
     uint64_t node_keys;
     uint64_t cluster_keys;
+    uint64_t forwarders;          /* Chosen while the faults lasted. */
+    uint64_t forwarders_replaced; /* Of those: in the place of another one, */
+    uint64_t forwarders_lying;    /* and the rogue. */
+    uint64_t forwarders_hit;      /* Faults that were aimed at one. */
+    uint64_t single_copies;       /* Writers whose bytes were held against one copy. */
+    uint64_t catch_ups;           /* Whose bytes were judged. */
 };
 
 struct campaign_result {

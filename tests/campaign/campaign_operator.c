@@ -21,6 +21,8 @@ void operator_configure(struct campaign *campaign, unsigned node, bool joins, co
     plan_settings(campaign->plan, &lines);
     if (campaign->world->options.store_max > 0)
         text_print(&lines, "store-max = %" PRIu64 "B\n", campaign->world->options.store_max);
+    if (plan_is_single_copy(campaign->plan, node))
+        text_add(&lines, "single-copy = true\n");
     if (joins && campaign->layout.parents[node] != node)
         text_print(&lines, "join = %s\n", world_name(campaign->layout.parents[node]).text);
     text_add(&lines, more);
@@ -34,6 +36,8 @@ unsigned operator_set_up(struct campaign *campaign, unsigned node)
 {
     const struct plan *plan = campaign->plan;
 
+    if (node != UINT_MAX && plan_is_single_copy(plan, node))
+        world_set_single_copy(campaign->world, node);
     if (node != UINT_MAX && plan->is_joint)
         operator_configure(campaign, node, true, "");
     else if (node != UINT_MAX && plan->retention.size > 0)
@@ -45,7 +49,7 @@ unsigned operator_add(struct campaign *campaign, unsigned parent)
 {
     unsigned node;
 
-    if (!campaign->plan->is_joint)
+    if (!campaign->plan->is_joint && !plan_is_single_copy(campaign->plan, campaign->world->count))
         return operator_set_up(campaign, world_add(campaign->world));
     node = world_add_stopped(campaign->world);
     if (node == UINT_MAX)

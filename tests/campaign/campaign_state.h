@@ -17,6 +17,9 @@ struct campaign_node {
     uint64_t reached_ms; /* Just after a box last had a way to it; 0: none had. */
     struct counts *had;  /* By node: what each had at this one's start. NULL once it is ready. */
     uint64_t received;   /* The bytes that had a way to it since the faults ended. */
+    uint32_t line_rate;  /* The lower rate of its access link; 0: it has none. */
+    uint32_t forwarder;  /* 1 + the peer that forwarded for it after its last run; 0: none. */
+    unsigned victim;     /* 1 + the node that a fault of its forwarder has last met; 0: none. */
     bool was_ready;      /* In any process. */
     bool is_complete;    /* Its present store has been ready and in step, on a good disk. */
     bool is_out;         /* It was removed, and that is judged. */
@@ -97,6 +100,19 @@ void return_require_told(struct world *world);
  * minutes, and then gives it room. Call the second while nodes stay apart. */
 void lasting_fill_node(struct campaign *campaign);
 void lasting_require_no_silence(struct campaign *campaign);
+
+/* campaign_access.c. access_aim() returns the node to which an action is done, or UINT_MAX. Call
+ * access_observe() after each run of a node. access_end() takes all access links away. */
+unsigned access_aim(struct campaign *campaign, const struct action *action);
+void access_set(struct campaign *campaign, unsigned node, const struct virtual_access *access);
+void access_observe(struct campaign *campaign, unsigned node);
+void access_end(struct campaign *campaign);
+
+/* How long the narrowest line takes for a copy of all events for each node; 0 if there is none. */
+uint64_t access_extra_ms(const struct campaign *campaign);
+
+/* I17: measures steady writing and a catch-up on a narrow line, in a cluster that agrees. */
+void access_require_thrift(struct campaign *campaign);
 
 /* campaign_ready.c, I15: call ready_judge() after each run of a node. */
 void ready_judge(struct campaign *campaign, unsigned node);

@@ -1,6 +1,7 @@
 # Many nodes under random faults, from one seed.
 campaign_sources = files(
   'campaign.c',
+  'campaign_access.c',
   'campaign_health.c',
   'campaign_lasting.c',
   'campaign_limits.c',
@@ -13,10 +14,12 @@ campaign_sources = files(
   'campaign_writers.c',
   'layout.c',
   'plan.c',
+  'plan_access.c',
   'plan_joint.c',
   'plan_retention.c',
   'rogue.c',
   'rogue_floors.c',
+  'rogue_forward.c',
   'rogue_speech.c',
   'rogue_values.c',
   'shrink.c',

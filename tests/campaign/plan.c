@@ -83,6 +83,7 @@ static const char *const names[ACTIONS] = {
     [ACTION_BACKUP_STORE] = "backup-store",
     [ACTION_RESTORE_STORE] = "restore-store",
     [ACTION_REBOOT] = "reboot",
+    [ACTION_ACCESS] = "access",
 };
 
 const char *action_name(enum action_kind kind)
@@ -164,6 +165,12 @@ void action_text(const struct action *action, char *ret_text, size_t size)
         link_text(&action->link, detail + used, sizeof(detail) - used);
         break;
     }
+    case ACTION_ACCESS:
+        snprintf(detail, sizeof(detail),
+                 "n%u: down %u and up %u bytes/s, queue %u ms, latency %u+%u ms, loss %u ppm", node,
+                 action->access.down, action->access.up, action->access.queue_ms,
+                 action->access.latency_ms, action->access.jitter_ms, action->access.loss_ppm);
+        break;
     case ACTION_CUT:
         snprintf(detail, sizeof(detail), "n%u to n%u", node, other);
         break;
@@ -252,9 +259,9 @@ void action_text(const struct action *action, char *ret_text, size_t size)
         snprintf(detail, sizeof(detail), "n%u", node);
         break;
     }
-    snprintf(ret_text, size, "%" PRIu64 ".%03u s%s %s %s", action->at_ms / 1000,
+    snprintf(ret_text, size, "%" PRIu64 ".%03u s%s %s %s%s", action->at_ms / 1000,
              (unsigned)(action->at_ms % 1000), action->is_early ? ", before all," : "",
-             action_name(action->kind), detail);
+             action_name(action->kind), action->aim == AIM_NODE ? "" : "the forwarder of ", detail);
 }
 
 void plan_add(struct plan *plan, const struct action *action)

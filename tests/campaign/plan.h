@@ -49,7 +49,7 @@ enum action_kind {
     ACTION_RETIRE, /* node stops for good if it has left. */
     ACTION_DIE,    /* node ends for good. */
     ACTION_REMOVE, /* node is removed by other; if that cannot do it now, after the faults. */
-    /* Only joint plans have the rest. */
+    /* Only joint plans have these. */
     ACTION_REGISTER, /* node puts the key of its own service, with a ttl of number ms. */
     ACTION_VIEW,     /* The program at node takes up to number changes, */
     ACTION_READ,     /* or events. */
@@ -62,7 +62,16 @@ enum action_kind {
     ACTION_BACKUP_STORE,  /* `gossip backup` at node. */
     ACTION_RESTORE_STORE, /* node stops for `gossip restore`. */
     ACTION_REBOOT,        /* node stops, and its machine boots. */
+    /* Only plans with access links have this. */
+    ACTION_ACCESS, /* node gets the line in access. */
     ACTIONS,
+};
+
+/* To whom an action is done. */
+enum action_aim {
+    AIM_NODE,
+    AIM_FORWARDER, /* The node that forwards for node at that time, if any. */
+    AIM_SAME,      /* The one that the last such action of node has met. */
 };
 
 /* "publish", "kill" ...; "lost", "torn" ...; "read", "write" ...; never NULL. */
@@ -75,6 +84,7 @@ struct action {
     enum action_kind kind;
     unsigned node;
     unsigned other;
+    enum action_aim aim;
     uint64_t number;
     uint64_t size;
     uint64_t times;
@@ -82,6 +92,7 @@ struct action {
     enum virtual_damage damage;
     enum virtual_operation operation;
     struct virtual_link link;
+    struct virtual_access access;
     struct world_wrongs wrongs;
     struct gossip_retention retention;
     bool is_early;   /* It happens before any node starts; at_ms is 0. */
@@ -103,6 +114,8 @@ struct plan {
     enum layout_kind layout;
     bool is_joint; /* Nodes run as `gossip node` with plan_settings(), and join their parents. */
     bool has_limits;
+    bool has_access; /* At the very end, a writer and a catch-up are measured on a narrow line. */
+    uint64_t single_copies;     /* See plan_is_single_copy(). */
     bool fills_node;            /* At the very end, one node has a full disk for ten minutes. */
     unsigned ttl_percent;       /* How many puts expire, */
     unsigned received_percent;  /* and how many publications wait for members. */
@@ -134,6 +147,11 @@ void plan_clear(struct plan *plan);
 /* Draws a plan in which all features meet. The last of each so many seeds has up to 100 nodes. */
 enum { PLAN_LARGE_EVERY = 250 };
 void plan_draw_joint(struct plan *plan, uint64_t seed);
+
+/* Draws a plain plan, one with retention or a joint one, by turns. Adds access links, writers that
+ * fill them, faults of their forwarders, and lies about forwarding. */
+void plan_draw_access(struct plan *plan, uint64_t seed);
+bool plan_is_single_copy(const struct plan *plan, unsigned node);
 
 /* Limits most nodes of a joint plan that are no parents, and adds a limited rogue. */
 void plan_limited(struct plan *plan, uint64_t seed);

@@ -24,7 +24,7 @@ static const char *const names[WRONGS] = {
     [WRONG_EVENTS] = "events",       [WRONG_EPOCHS] = "epochs",       [WRONG_WAITING] = "waiting",
     [WRONG_SEALS] = "seals",         [WRONG_QUESTIONS] = "questions", [WRONG_CLAIMS] = "claims",
     [WRONG_ADDRESSES] = "addresses", [WRONG_REPLAYS] = "replays",     [WRONG_RECEIPTS] = "receipts",
-    [WRONG_FLOORS] = "floors",       [WRONG_ACKS] = "acks",
+    [WRONG_FLOORS] = "floors",       [WRONG_ACKS] = "acks",           [WRONG_FORWARDS] = "forwards",
 };
 
 const char *world_wrong_name(enum world_wrong wrong)
@@ -443,7 +443,7 @@ static wrong_deed *const deeds[WRONGS] = {
     [WRONG_QUESTIONS] = ask,          [WRONG_CLAIMS] = claim,
     [WRONG_ADDRESSES] = mislead,      [WRONG_REPLAYS] = replay,
     [WRONG_RECEIPTS] = rogue_confirm, [WRONG_FLOORS] = rogue_say_pruned,
-    [WRONG_ACKS] = ack_falsely,
+    [WRONG_ACKS] = ack_falsely,       [WRONG_FORWARDS] = rogue_offer,
 };
 
 static void rogue_run(struct rogue *rogue)
@@ -523,7 +523,13 @@ static void hear_box(struct rogue *rogue, unsigned node, const struct gossip_dat
         digest.step == 1) {
         memcpy(tie->exchange, digest.exchange, sizeof(tie->exchange));
         tie->is_asked = true;
+        /* A writer chooses a peer that answers at once. */
+        if (does(rogue, WRONG_FORWARDS) && !does(rogue, WRONG_CLAIMS))
+            rogue_say_digest(rogue, node,
+                             &(struct wire_digest){.exchange = tie->exchange, .step = 2});
     }
+    if (plain[0] == MESSAGE_FORWARD && does(rogue, WRONG_FORWARDS))
+        rogue_answer_forward(rogue, node, (struct reader){plain + 1, size - 1, 0, false});
     if (plain[0] == MESSAGE_PAGE_ASK && does(rogue, WRONG_FLOORS))
         rogue_give_page(rogue, node, (struct reader){plain + 1, size - 1, 0, false});
     if (plain[0] == MESSAGE_PULL && wire_decode_pull(arena, plain + 1, size - 1, &pull)) {

@@ -28,6 +28,8 @@ enum world_wrong {
                      out. */
     WRONG_ACKS,   /* It pulls all events, and acks what it has not got, or nothing. It sends pieces
                      that   fit to no message, and asks about all members. */
+    WRONG_FORWARDS, /* It offers to forward and does not, answers falsely as a monitor, and floods
+ nodes with requests. */
     WRONGS,
 };
 

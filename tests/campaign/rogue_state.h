@@ -1,6 +1,7 @@
 /*
  * What a member that goes wrong is made of: rogue.c decides what it does, rogue_speech.c writes its
- * events and datagrams, rogue_values.c its keys, rogue_floors.c its receipts and floors.
+ * events and datagrams, rogue_values.c its keys, rogue_floors.c its receipts and floors,
+ * rogue_forward.c its lies about forwarding.
  */
 #ifndef GOSSIP_LAB_ROGUE_STATE_H
 #define GOSSIP_LAB_ROGUE_STATE_H
@@ -117,6 +118,10 @@ bool rogue_say_pruned(struct rogue *rogue, unsigned node);
 
 /* Answers a request for a page of its floor with that of an honest node, spoilt. */
 void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask);
+
+/* The act of WRONG_FORWARDS, and its answer to a writer's request. */
+bool rogue_offer(struct rogue *rogue, unsigned node);
+void rogue_answer_forward(struct rogue *rogue, unsigned node, struct reader request);
 
 void rogue_clear_author(struct rogue_author *author);
 

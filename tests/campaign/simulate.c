@@ -42,6 +42,9 @@ static const char usage[] =
     "links\n"
     "  --joint          all features together: ttl, views, readers, guests, new keys, NATs, names\n"
     "  --limited        with --joint: limited members, and one of them lies\n"
+    "  --access         plain, --retention and --joint by turns, with access links and writers "
+    "that\n"
+    "                   fill them\n"
     "  --budget N       fail after N steps or N datagrams; a low one makes --shrink of a flood "
     "fast\n"
     "These repeat what --shrink has printed:\n"
@@ -69,6 +72,7 @@ struct arguments {
     bool layouts;
     bool joint;
     bool limited;
+    bool access;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -166,6 +170,10 @@ static void print_plan(const struct plan *plan)
         printf("  %u%% of the puts expire, %u%% wait for members; rate-max %" PRIu64 "%s\n",
                plan->ttl_percent, plan->received_percent, options->rate_max,
                options->restorable ? "; restorable" : "");
+    for (unsigned i = 0; i < options->nodes; i++) {
+        if (plan_is_single_copy(plan, i))
+            printf("  n%u sends a single copy\n", i + 1);
+    }
     if (options->keys > 0)
         printf("  %u%% of the publications write one of %u keys\n", plan->keyed_percent,
                options->keys);
@@ -289,7 +297,9 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
                                            arguments->retention || arguments->layouts || is_honest,
                                        .values = !arguments->no_values};
 
-    if (arguments->joint)
+    if (arguments->access)
+        plan_draw_access(plan, seed);
+    else if (arguments->joint)
         plan_draw_joint(plan, seed);
     else
         plan_draw(plan, seed, &faults);
@@ -374,6 +384,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--layouts", &arguments->layouts},
         {"--joint", &arguments->joint},
         {"--limited", &arguments->limited},
+        {"--access", &arguments->access},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -447,6 +458,9 @@ static int parse(int argc, char **argv, struct arguments *arguments)
     if (arguments->joint && (arguments->small_disks || arguments->layouts ||
                              arguments->restorable || arguments->no_values))
         return refuse("--joint draws its own features", "give no other kind");
+    if (arguments->access && (arguments->joint || arguments->retention || arguments->small_disks ||
+                              arguments->layouts || arguments->restorable || arguments->no_values))
+        return refuse("--access draws its own features", "give no other kind");
     if (arguments->limited && !arguments->joint)
         return refuse("--limited changes a joint plan", "add --joint");
     return seeds > 0 ? EXIT_OK : refuse("there is no seed", "give one, or a range");
@@ -477,7 +491,7 @@ static int run_seed(const struct arguments *arguments, const char *program, uint
         if (arguments->counts && code == EXIT_OK) {
             times_add(plan.late_joiner ? &agreement->joiner : &agreement->calm,
                       result.coverage.converged_ms_max);
-            if (!arguments->retention && !arguments->joint &&
+            if (!arguments->retention && !arguments->joint && !arguments->access &&
                 !measure_spreading(&plan, seed, agreement))
                 code = EXIT_FAILED;
         }
@@ -501,9 +515,10 @@ int main(int argc, char **argv)
     snprintf(program, sizeof(program), "%s%s%s%s%s%s%s", argv[0], budget,
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
              arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "",
-             arguments.limited ? " --joint --limited"
-             : arguments.joint ? " --joint"
-                               : "");
+             arguments.limited  ? " --joint --limited"
+             : arguments.joint  ? " --joint"
+             : arguments.access ? " --access"
+                                : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
         int result = run_seed(&arguments, program, seed, &sum, &agreement);
 

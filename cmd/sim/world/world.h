@@ -339,6 +339,7 @@ void world_start(struct world *world, unsigned node);
 void world_set_restorable(
     struct world *world,
     unsigned node); /* From its next start on. A loss of power and world_restore() are reboots. */
+void world_set_single_copy(struct world *world, unsigned node); /* From its next start on. */
 void world_pause(struct world *world, unsigned node);
 void world_resume(struct world *world, unsigned node);
 

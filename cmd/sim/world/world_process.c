@@ -285,6 +285,11 @@ void world_set_restorable(struct world *world, unsigned number)
     world->nodes[number].is_restorable = true;
 }
 
+void world_set_single_copy(struct world *world, unsigned number)
+{
+    world->nodes[number].is_single_copy = true;
+}
+
 void world_reboot(struct world *world, unsigned number)
 {
     world_stop(world, number);
@@ -323,7 +328,8 @@ static struct gossip_options bare_options(const struct world_node *node)
         .payload_max = all->payload_max,
         .fanout = all->fanout,
         .choice = all->choice,
-        .flags = node->is_restorable || all->restorable ? GOSSIP_RESTORABLE : 0,
+        .flags = (node->is_restorable || all->restorable ? GOSSIP_RESTORABLE : 0) |
+                 (node->is_single_copy ? GOSSIP_SINGLE_COPY : 0),
         .retention = node->retention.size > 0 ? &node->retention : NULL,
     };
 

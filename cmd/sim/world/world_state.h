@@ -151,6 +151,7 @@ struct world_node {
     unsigned hurried;        /* Milliseconds in a row in which it had too much to do. */
     bool has_left;
     bool is_restorable;
+    bool is_single_copy;
     uint64_t reboots;                  /* Of its machine, */
     uint64_t reboots_told;             /* and of those, before its last start. */
     bool is_restored;                  /* It has had a restore that it may not notice. */
