@@ -307,8 +307,7 @@ static uint64_t draw_delay(struct virtual_network *network, const struct virtual
 }
 
 /* Whether a datagram passes one direction of an access link; then also how long that takes. */
-static bool pass(struct virtual_network *network, struct line *line, size_t size,
-                 uint64_t *ret_ms)
+static bool pass(struct virtual_network *network, struct line *line, size_t size, uint64_t *ret_ms)
 {
     line->load.bytes += size + VIRTUAL_HEADER_SIZE;
     line->load.datagrams++;

@@ -42,8 +42,8 @@ struct virtual_link {
     bool is_cut;           /* Nothing passes. Datagrams already on their way arrive. */
 };
 
-/* The one line of a site. A datagram passes the access link of its sender, then the link between the
- * two hosts, and then the access link of its receiver. All zero: the host has none. */
+/* The one line of a site. A datagram passes the access link of its sender, then the link between
+ * the two hosts, and then the access link of its receiver. All zero: the host has none. */
 struct virtual_access {
     uint32_t down; /* Bytes a second to the host, with the headers of IP and UDP; 0: no limit. */
     uint32_t up;   /* The same from the host. */
@@ -135,7 +135,8 @@ struct virtual_link virtual_network_link(const struct virtual_network *network, 
 void virtual_network_set_access(struct virtual_network *network, unsigned host,
                                 const struct virtual_access *access);
 
-/* What has gone to host and come from it since the network was made, also without an access link. */
+/* What has gone to host and come from it since the network was made, also without an access link.
+ */
 struct virtual_load virtual_network_down(const struct virtual_network *network, unsigned host);
 struct virtual_load virtual_network_up(const struct virtual_network *network, unsigned host);
 

@@ -57,7 +57,8 @@ struct flight *sky_get(struct sky *sky);
 void sky_put(struct sky *sky, struct flight *flight);
 void sky_put_all(struct sky *sky, struct flights *flights);
 
-/* Sends a flight on its way. It must be the one that sky_get() or sky_arrive() has just returned. */
+/* Sends a flight on its way. It must be the one that sky_get() or sky_arrive() has just returned.
+ */
 void sky_depart(struct sky *sky, struct flight *flight, uint64_t due_ms);
 
 /* sky_due() tells when the next flight arrives; UINT64_MAX if none is on its way. sky_arrive()

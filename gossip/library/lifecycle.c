@@ -17,7 +17,8 @@
 enum {
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
-    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE | GOSSIP_RESTORABLE_START | GOSSIP_SINGLE_COPY,
+    FLAGS_KNOWN =
+        GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE | GOSSIP_RESTORABLE_START | GOSSIP_SINGLE_COPY,
     /* The options of the first version end here. */
     OPTIONS_LEAST = offsetof(struct gossip_options, poison_crashes) + sizeof(uint32_t),
     SAVER_OPS_LEAST = offsetof(struct gossip_saver_ops, discard) + sizeof(void (*)(void)),

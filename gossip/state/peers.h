@@ -207,12 +207,12 @@ enum forward_fitness {
 /* Whether we and one peer forward events for each other: sync/forward.h. */
 struct forward_peer {
     enum forward_fitness fitness;
-    unsigned offers;    /* Our questions about its fitness that it has not answered. */
-    uint64_t said_ms;   /* When it last told its fitness, or we asked. */
-    uint64_t failed_ms; /* When it last failed as our forwarder or monitor; 0: never. */
-    uint64_t begun_ms;  /* When we last began to pass its events on, */
-    uint64_t until_ms;  /* and until when we do so. */
-    uint64_t withheld; /* The first own event that we last did not serve to it, */
+    unsigned offers;      /* Our questions about its fitness that it has not answered. */
+    uint64_t said_ms;     /* When it last told its fitness, or we asked. */
+    uint64_t failed_ms;   /* When it last failed as our forwarder or monitor; 0: never. */
+    uint64_t begun_ms;    /* When we last began to pass its events on, */
+    uint64_t until_ms;    /* and until when we do so. */
+    uint64_t withheld;    /* The first own event that we last did not serve to it, */
     uint64_t withheld_ms; /* and since when. */
 };
 
@@ -501,8 +501,8 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
 
-/* The least pause between routine exchanges with peer. It is 0 unless its round trip is so long that
- * the line is probably narrow and full. Digests would then take much of it from the events. */
+/* The least pause between routine exchanges with peer. It is 0 unless its round trip is so long
+ * that the line is probably narrow and full. Digests would then take much of it from the events. */
 uint64_t peer_least_pause(const struct peer *peer);
 
 /* How long to wait for an answer of peer. After that, what was sent counts as lost. */

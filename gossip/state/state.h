@@ -171,7 +171,7 @@ struct uplink {
     uint64_t capacity;  /* The most bytes that were acked in one second lately. */
     uint64_t judged_ms; /* When we last looked at the flows. */
     bool is_narrow;
-    uint64_t found_ms; /* When it last became so. */
+    uint64_t found_ms;  /* When it last became so. */
     uint64_t needed_ms; /* When direct pushes last would not have fitted; 0: never. */
     uint64_t trial_ms;  /* When a narrow node tries direct pushes again. */
     unsigned trials;    /* Such trials that have failed in a row. */
@@ -187,8 +187,8 @@ struct forwarding {
     uint64_t confirmed; /* The monitor has the events up to here, or they were pushed directly. */
     uint64_t handed;    /* Those up to here were pushed. */
     uint64_t handed_bytes; /* Of the events after owed.seq. */
-    bool is_fresh; /* The flows have not yet been told of this forwarder. */
-    bool is_released; /* We withhold nothing until the monitor confirms events again. */
+    bool is_fresh;         /* The flows have not yet been told of this forwarder. */
+    bool is_released;      /* We withhold nothing until the monitor confirms events again. */
     /* What the forwarder must have by the next tick. */
     struct forward_debt {
         uint64_t seq;

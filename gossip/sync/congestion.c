@@ -59,7 +59,7 @@ static uint64_t queue_of(const struct congestion *congestion, const struct conge
     /* Behind a network queue, acks arrive evenly. A pause in which four acks were due is more
      * likely the peer waiting for its disk, so we do not count it as queueing. */
     if (round->pause_ms > 2 * ACK_PAUSE_MS &&
- least(round->pause_ms, round->rtt_ms) * round->acked > round->rtt_ms * 4 * ACK_BYTES)
+        least(round->pause_ms, round->rtt_ms) * round->acked > round->rtt_ms * 4 * ACK_BYTES)
         queue_ms -= least(queue_ms, round->pause_ms);
     /* The peer acks two datagrams at once. On a slow link, the wait for the second one looks like a
      * queue, but is none. */

@@ -341,7 +341,8 @@ static void revisit(struct gossip_node *node)
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
             continue;
-        if (peer->revisits < REVISITS_MAX && !is_settled(node, peer) && peer_least_pause(peer) == 0) {
+        if (peer->revisits < REVISITS_MAX && !is_settled(node, peer) &&
+            peer_least_pause(peer) == 0) {
             peer->revisits++;
             peer_want_exchange(&node->peers, peer);
             return;

@@ -13,9 +13,9 @@
 #include "gossip/sync/uplink.h"
 
 enum {
-    /* The peer must keep in memory the run of a lost part, and all runs after it. So we send at most
-     * SPAN_MAX bytes of whole runs from there on. The peer also limits the number of runs, so each
-     * run counts as at least RUN_SPAN. */
+    /* The peer must keep in memory the run of a lost part, and all runs after it. So we send at
+     * most SPAN_MAX bytes of whole runs from there on. The peer also limits the number of runs, so
+     * each run counts as at least RUN_SPAN. */
     RUN_SPAN = GOSSIP_RUNS_BYTES / GOSSIP_RUNS_HELD,
     SPAN_MAX = GOSSIP_RUNS_BYTES / 4 * 3,
     /* After receiving this much we ack at once, without waiting for the end of the batch. */
@@ -50,7 +50,7 @@ struct packet {
     enum message_kind kind;
     uint64_t request; /* Not 0: it is part of the flow's answer, and is repeated if it is lost. */
     uint64_t place;   /* For a part, where its run begins in the answer. For a chunk, its name. */
-    uint64_t end; /* Where that run ends. */
+    uint64_t end;     /* Where that run ends. */
     uint64_t first;   /* The counters of the first and last box that carried it. */
     uint64_t last;
     uint64_t sent_ms;
@@ -375,7 +375,8 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
         congestion_doubt(&flow->congestion);
     }
     flow->probes = (unsigned)least(flow->probes, PROBES_HEARD_MAX);
-    /* A flow that began behind a queue takes its delay for the link's own. Exchanges know better. */
+    /* A flow that began behind a queue takes its delay for the link's own. Exchanges know better.
+     */
     if (congestion_note_ack(&flow->congestion, ack.greatest, peer->counter, node->now_ms) ||
         flow->congestion.rtt_ms > peer->near_ms + peer->near_ms / 4 + QUEUE_SURE_MS)
         flow->congested_ms = node->now_ms;
@@ -433,11 +434,11 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
     packet->last = flow->peer->counter;
     packet->sent_ms = flow->stirred_ms = node->now_ms;
     append(&flow->flying, packet);
-    flow->send_us =
-        flow->flying.bytes < flow->congestion.burst ||
-                (is_push(packet) && flow->congestion.caution == 0)
-            ? now_us
-            : most(flow->send_us, now_us - credit_us) + congestion_pace_us(&flow->congestion, packet->bytes);
+    flow->send_us = flow->flying.bytes < flow->congestion.burst ||
+                            (is_push(packet) && flow->congestion.caution == 0)
+                        ? now_us
+                        : most(flow->send_us, now_us - credit_us) +
+                              congestion_pace_us(&flow->congestion, packet->bytes);
     if (node->options.rate_max != 0)
         flows->rate_us = most(flows->rate_us, now_us) +
                          (packet->bytes + (packet->last - packet->first) * BOX_OVERHEAD) * 1000000 /

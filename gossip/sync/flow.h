@@ -33,13 +33,13 @@ struct flow {
     struct packets flying; /* Sent and not yet acked, ascending by box counter. */
     size_t pushes;         /* Bytes of waiting that are pushes. */
     struct congestion congestion;
-    uint64_t send_us;     /* When the pace allows the next part. */
-    bool is_paced; /* The next part waits for nothing but send_us. */
-    uint64_t acked; /* All bytes so far. */
+    uint64_t send_us;      /* When the pace allows the next part. */
+    bool is_paced;         /* The next part waits for nothing but send_us. */
+    uint64_t acked;        /* All bytes so far. */
     uint64_t congested_ms; /* When a round last met a queue or lost much; 0: never. */
-    uint64_t stirred_ms;  /* When a part or probe was last sent, or a part acked. */
-    unsigned probes;      /* Requests for an ack that we have sent since a part was last acked. */
-    unsigned invitations; /* Requests for an ack, to a peer that has sent none. */
+    uint64_t stirred_ms;   /* When a part or probe was last sent, or a part acked. */
+    unsigned probes;       /* Requests for an ack that we have sent since a part was last acked. */
+    unsigned invitations;  /* Requests for an ack, to a peer that has sent none. */
     uint64_t exchange_counter; /* The counter of the box with which our last exchange began. */
     bool is_behind;            /* A push was left out. */
     uint64_t hold_ms; /* After that we push nothing until the peer pulls, or until this time. */
@@ -50,7 +50,7 @@ struct flow {
     uint32_t index;        /* The number of the next part. */
     size_t open;           /* Parts that are not acked. */
     uint64_t place;        /* How far into the answer the last run begins, in bytes, */
-    uint64_t end; /* and where it ends: see SPAN_MAX. */
+    uint64_t end;          /* and where it ends: see SPAN_MAX. */
     struct flow_want {
         uint8_t author[GOSSIP_ID_SIZE];
         uint64_t first;
@@ -67,7 +67,7 @@ struct flow {
     uint64_t oldest[2];
     bool must_ack;
     uint64_t acked_ms; /* When we last sent an ack. */
-    uint64_t ack_ms; /* When one is due that we have put off; 0: none. */
+    uint64_t ack_ms;   /* When one is due that we have put off; 0: none. */
     uint64_t asked_ms; /* When the peer last asked for an ack. */
 };
 

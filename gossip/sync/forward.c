@@ -31,11 +31,13 @@ enum {
     PAUSE_FIRST_MS = 10000,
     PAUSE_DOUBLINGS = 6,
     PROVEN_TICKS = 10, /* A forwarder that has done well so often ends a row of failures. */
-    /* The monitor begins an exchange with a peer at most this often, at a random time in the spread.
+    /* The monitor begins an exchange with a peer at most this often, at a random time in the
+     * spread.
      */
     SWEEP_PAUSE_MS = 2000,
     SWEEP_SPREAD_MS = 300,
-    /* A peer that still asks for the same confirmed event after this time gets it from nobody else. */
+    /* A peer that still asks for the same confirmed event after this time gets it from nobody else.
+     */
     WITHHELD_MS = 3000,
     /* When a line is found to be narrow, about this many seconds of events already wait for it. */
     BACKLOG_SECONDS = 4,
@@ -168,7 +170,8 @@ static int seek(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
         const struct forward_peer *forward = &peer->spread.forward;
-        bool is_asked = forward->offers > 0 && node->now_ms - forward->said_ms < peer_patience(peer);
+        bool is_asked =
+            forward->offers > 0 && node->now_ms - forward->said_ms < peer_patience(peer);
 
         known += is_there(peer) && failed_ms(node, peer) == 0 &&
                  (forward->fitness == FITNESS_WIDE || is_asked);
@@ -198,11 +201,11 @@ static void expect_all(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
 
-    forwarding->owed = (struct forward_debt){
-        .seq = forwarding->handed,
-        .bytes = forwarding->handed_bytes,
-        .acked = acked_by(node->peers.items[forwarding->forwarder]),
-        .since_ms = node->now_ms};
+    forwarding->owed =
+        (struct forward_debt){.seq = forwarding->handed,
+                              .bytes = forwarding->handed_bytes,
+                              .acked = acked_by(node->peers.items[forwarding->forwarder]),
+                              .since_ms = node->now_ms};
     forwarding->handed_bytes = 0;
 }
 
@@ -265,7 +268,8 @@ static void replace(struct gossip_node *node)
     uint64_t failures = ++forwarding->failures;
 
     peer->spread.forward.failed_ms = node->now_ms;
-    if (failures >= FAILURES_MAX * patience_factor(node) && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
+    if (failures >= FAILURES_MAX * patience_factor(node) &&
+        (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
         forwarding->pause_ms =
             node->now_ms + (PAUSE_FIRST_MS << least(failures - FAILURES_MAX, PAUSE_DOUBLINGS));
     forwarding->handed_bytes += forwarding->owed.bytes;
@@ -284,7 +288,8 @@ uint32_t forward_take(struct gossip_node *node, uint32_t author, uint64_t first,
 {
     struct forwarding *forwarding = &node->forwarding;
 
-    if (forwarding->forwarder != NO_PEER && (author != forwarding->author || !uplink_is_dear(node))) {
+    if (forwarding->forwarder != NO_PEER &&
+        (author != forwarding->author || !uplink_is_dear(node))) {
         bool is_old_epoch = author != forwarding->author;
 
         dismiss(node);
@@ -298,7 +303,8 @@ uint32_t forward_take(struct gossip_node *node, uint32_t author, uint64_t first,
     if (forwarding->forwarder == NO_PEER) {
         forwarding->author = author;
         forwarding->handed = forwarding->confirmed = first - 1;
-        forwarding->handed_bytes = node->uplink.is_narrow ? BACKLOG_SECONDS * node->uplink.capacity : 0;
+        forwarding->handed_bytes =
+            node->uplink.is_narrow ? BACKLOG_SECONDS * node->uplink.capacity : 0;
         forwarding->is_released = false;
         if (!uplink_is_dear(node) || !choose(node))
             return NO_PEER;
@@ -548,7 +554,8 @@ static void begin_passing(struct gossip_node *node, struct peer *writer, uint32_
         node->forwarding.request = (struct gossip_dot){author, first};
 }
 
-static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t author, uint64_t seq)
+static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t author,
+                  uint64_t seq)
 {
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];

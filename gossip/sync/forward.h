@@ -13,8 +13,8 @@
  * has got what the forwarder had a second ago. The monitor then begins an exchange with each peer
  * that may still lack those events, so the forwarder cannot leave single nodes out. Two bad answers
  * in a row, or none, replace the forwarder. A forwarder that lags is excused while it takes bytes
- * as fast as our line carries them, and has not yet taken enough. On a very slow line the writer has
- * more patience.
+ * as fast as our line carries them, and has not yet taken enough. On a very slow line the writer
+ * has more patience.
  *
  * Withholding. An exchange often shows a peer events that are still on their way to it. If it
  * pulled them from the writer, the line would carry them again. So while events are under way, the
@@ -32,9 +32,9 @@
 
 /* What a message asks or says. docs/reference/protocol.md has its bytes. */
 enum forward_step {
-    FORWARD_OFFER, /* How well could you forward? Stop, if you do. */
-    FORWARD_PASS,  /* Pass my events on, from this one. */
-    FORWARD_CHECK, /* See to it that all nodes have my events up to this one. */
+    FORWARD_OFFER,  /* How well could you forward? Stop, if you do. */
+    FORWARD_PASS,   /* Pass my events on, from this one. */
+    FORWARD_CHECK,  /* See to it that all nodes have my events up to this one. */
     FORWARD_ANSWER, /* Added to each of the three. */
 };
 
@@ -58,7 +58,8 @@ bool forward_is_sought(const struct gossip_node *node);
 bool forward_take_change(struct gossip_node *node);
 
 /* Peer asks for an author's events from first on. Returns whether it must get them elsewhere. */
-bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author, uint64_t first);
+bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author,
+                       uint64_t first);
 
 /* Whether writer has asked us to pass this author's events on. */
 bool forward_is_asked(const struct gossip_node *node, const struct peer *writer, uint32_t author);

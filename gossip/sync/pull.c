@@ -200,7 +200,8 @@ static uint64_t promise_end(const struct gossip_node *node, const struct peer *p
 static uint64_t pull_patience(const struct gossip_node *node, const struct peer *peer)
 {
     unsigned fails = peer->pull.fails > FAILS_FREE ? peer->pull.fails - FAILS_FREE : 0;
-    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.count > 0) + is_line_slow(node));
+    uint64_t patience = peer_patience(peer)
+                        << (fails + (peer->acks && peer->pull.count > 0) + is_line_slow(node));
 
     return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
 }
@@ -426,7 +427,8 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     widen(peer);
     if (!peer->pull.brought)
         return GOSSIP_OK; /* The peer has no more than we do, whatever it claims. */
-    /* The pull has filled a gap, so the next gap is another loss, and need not wait for the pause. */
+    /* The pull has filled a gap, so the next gap is another loss, and need not wait for the pause.
+     */
     if (may_help && !peer->failed && node->pulls.repair_ms != UINT64_MAX)
         node->pulls.repair_ms = least(node->pulls.repair_ms, node->now_ms + GAP_PATIENCE_MS);
     if (!peer->pull.more) {

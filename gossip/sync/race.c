@@ -25,7 +25,8 @@ void race_enter(struct peer *peer)
 uint64_t race_trust_ms(const struct gossip_node *node, const struct peer *peer)
 {
     const struct race_entry *entry = &peer->pull.race;
-    uint64_t promise_ms = entry->rate < TRICKLE_RATE ? GOSSIP_PROMISE_MS : node->pulls.promise_max_ms;
+    uint64_t promise_ms =
+        entry->rate < TRICKLE_RATE ? GOSSIP_PROMISE_MS : node->pulls.promise_max_ms;
 
     if (entry->unproven > GOSSIP_RUN_SIZE_MAX)
         return (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;

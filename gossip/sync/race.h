@@ -5,7 +5,8 @@
  * Meanwhile we cannot tell an honest source from one that trickles bytes to hold an author back. So
  * when a source has brought no whole run for a while, or pauses, pull.c asks a second one. If that
  * is much faster, the first was the limit, and the second finishes. If not, our own line is the
- * limit. Then the source that is behind stops, and the other gets twice as long until the next race.
+ * limit. Then the source that is behind stops, and the other gets twice as long until the next
+ * race.
  *
  * A source that has sent more than the longest run without completing one wins no more races.
  */

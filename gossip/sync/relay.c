@@ -133,7 +133,8 @@ void relay_missed(struct gossip_node *node, uint32_t number)
     }
 }
 
-void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t writer, enum relay_part *ret_parts)
+void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t writer,
+                     enum relay_part *ret_parts)
 {
     struct groups groups;
     unsigned first = 0;
@@ -151,7 +152,8 @@ void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t w
         const struct peer *peer = node->peers.items[node->peers.met[i]];
         unsigned group = group_of(node, peer);
 
-        if (peer->state != GOSSIP_PEER_ALIVE || peer->number == writer || group < first || groups.alive[group] == 0)
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->number == writer || group < first ||
+            groups.alive[group] == 0)
             continue;
         if (groups.alive[group] == 1 || groups.relays[group] == 0) {
             ret_parts[i] = RELAY_FOR_IT;

@@ -49,7 +49,9 @@ enum relay_part {
 
 /* Decides to which peers to push new events. Our own (source is NO_PEER) go to all groups. Those
  * that source has pushed go to our part of the groups if we are its relay, else to nobody.
- * The writer of the events, if it is a peer, gets nothing. ret_parts has one item for each of peers.met. */
-void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t writer, enum relay_part *ret_parts);
+ * The writer of the events, if it is a peer, gets nothing. ret_parts has one item for each of
+ * peers.met. */
+void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t writer,
+                     enum relay_part *ret_parts);
 
 #endif

@@ -69,7 +69,8 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
         pause = least(pause, node->options.probe_ms);
     /* The pause begins when we last heard the peer, or last began an exchange with it. */
     if (peer->number == node->turns.watched)
-        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) + most(pause, peer_least_pause(peer)));
+        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
+                             most(pause, peer_least_pause(peer)));
     if (peer->put_off_ms > peer->asked_ms)
         due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
                                peer->put_off_ms + node_periods(node, CROWD_PERIODS)));

@@ -220,7 +220,7 @@ static int send_slices(struct gossip_node *node, const struct window *window, ui
                                (struct wire_bytes){message, size});
         for (size_t j = 0; j < peer_count && error >= 0 && window->route == NULL; j++)
             error = flow_add_part(node, node->peers.items[peers[j]], request,
- slice->offset == 0 ? (size_t)most(slice->size, 1) : 0,
+                                  slice->offset == 0 ? (size_t)most(slice->size, 1) : 0,
                                   (struct wire_bytes){message, size});
     }
     free(stream.bytes);

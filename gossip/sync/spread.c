@@ -330,7 +330,8 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
         struct peer *peer = node->peers.items[i];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->has_left || i == source ||
-            (source != NO_PEER && !peer_leans(peer) && !presence_are_apart(node->peers.items[source], peer)))
+            (source != NO_PEER && !peer_leans(peer) &&
+             !presence_are_apart(node->peers.items[source], peer)))
             continue;
         if (is_new &&
             (record->type == GOSSIP_SIGNED_EVICTION || record->type == GOSSIP_SIGNED_CERTIFICATE))
@@ -381,9 +382,10 @@ static void share_with_forwarder(const struct gossip_node *node, enum relay_part
         const struct peer *peer = node->peers.items[node->peers.met[i]];
         bool is_awaited = node->receipts.is_hurried && peer->number == node->forwarding.monitor;
 
-        ret_parts[i] = peer->state == GOSSIP_PEER_ALIVE && (is_awaited || !forward_covers(node, peer))
-                           ? RELAY_FOR_IT
-                           : RELAY_NOTHING;
+        ret_parts[i] =
+            peer->state == GOSSIP_PEER_ALIVE && (is_awaited || !forward_covers(node, peer))
+                ? RELAY_FOR_IT
+                : RELAY_NOTHING;
     }
 }
 
@@ -478,7 +480,8 @@ static int push_causes(struct gossip_node *node)
     return error;
 }
 
-/* A new forwarder gets the whole line. The peers that it hears get from it what still waits here. */
+/* A new forwarder gets the whole line. The peers that it hears get from it what still waits here.
+ */
 static void clear_line(struct gossip_node *node)
 {
     if (!forward_take_change(node))
@@ -512,8 +515,10 @@ static int push_own(struct gossip_node *node, bool may_wait)
     }
     gathered->first = 0;
     gathered->bytes = 0;
-    gathered->next_ms = node->now_ms + most((uint64_t)GATHER_MS * active_authors(node), uplink_gather_ms(node));
-    error = push_author(node, gathered->author, first, PUSH_MAX, is_forwarded ? TO_FORWARDER : TO_ALL);
+    gathered->next_ms =
+        node->now_ms + most((uint64_t)GATHER_MS * active_authors(node), uplink_gather_ms(node));
+    error =
+        push_author(node, gathered->author, first, PUSH_MAX, is_forwarded ? TO_FORWARDER : TO_ALL);
     return error < 0 ? error : push_causes(node);
 }
 

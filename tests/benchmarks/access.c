@@ -68,10 +68,11 @@ static void measure(const struct row *row, const char *name, unsigned nodes, uin
     if (row->is_star)
         site_make_star(world);
     site_connect(world, row->site, row->has_all ? row->site : &none);
-    figures = count > 0 ? site_catch_up(world, count, row->size)
-                        : site_write(world, &(struct site_writing){
-                                                row->size, (uint64_t)row->site->up * row->percent / 100,
-                                                SKIPPED_MS, WRITING_MS});
+    figures = count > 0
+                  ? site_catch_up(world, count, row->size)
+                  : site_write(world, &(struct site_writing){
+                                          row->size, (uint64_t)row->site->up * row->percent / 100,
+                                          SKIPPED_MS, WRITING_MS});
     require(figures.is_done ? GOSSIP_OK : GOSSIP_ERR_LIMIT, "not all nodes have got the events");
     printf("{\"row\": \"%s\", \"up\": %" PRIu64 ", \"down\": %" PRIu64 ", \"queued_ms\": %" PRIu64,
            name, figures.up_percent, figures.down_percent, figures.queued_ms);

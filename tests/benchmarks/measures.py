@@ -27,6 +27,9 @@ MANY_NODES = 100
 BATCH = 256
 AUTHORS = 16
 PATIENCE_SECONDS = 600
+# The rows of benchmark_access behind each figure of the part links.
+ACCESS_WORK = {"a writer on half its uplink": "writer, (1 Mbit/s|lte), .* 50 %", "a catch-up on 2G": "catch-up, 2g"}
+ACCESS_NODES = (2, 10, 30)
 
 
 @dataclass(frozen=True)
@@ -47,12 +50,13 @@ class Sizes:
     renewals: int = 300
     shaped_seconds: int = 8  # What a shaped link needs for the data.
     links: str = "^(?!.* 100000 )"  # The rows of links.py: up to 10 Mbit/s.
+    access_nodes: int = 30  # The largest cluster with access links.
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
               crowd=5, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
               shaped_seconds=2,
-              links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
+              access_nodes=2, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
 @dataclass(frozen=True)
@@ -169,6 +173,8 @@ PARTS = {
         Column("catching up: at least", "% of the link"),
         Column("its bytes: at most", "% of the needed"),
         Column("a steady writer: at least", "% arrive in time"),
+        *(Column(f"{work}, {nodes} nodes: at most", "% of the needed")
+          for work in ACCESS_WORK for nodes in ACCESS_NODES),
     ]),
 }
 
@@ -430,11 +436,23 @@ def gossip_shaped(context: Context) -> Figures:
             for figure in (row["catch_up_s"] / row["tcp_s"], 100 * row["tcp_keeps"])]
 
 
+def access_bytes(context: Context, rows: str, nodes: int) -> float | None:
+    """The most bytes on the access link, both ways, of the rows that match."""
+    if nodes > context.sizes.access_nodes:
+        return None
+    printed = subprocess.run([context.programs / "benchmark_access", f"^{rows}.*, {nodes} nodes"],
+                             capture_output=True, text=True, check=False)
+    if printed.returncode != 0:
+        raise Failure(printed.stderr)
+    return float(max(row["up"] + row["down"] for row in map(json.loads, printed.stdout.splitlines())))
+
+
 def gossip_links(context: Context) -> Figures:
     rows = list(links.rows(context.programs.parent.parent / "cmd/gossip", context.sizes.links))
     late = [row for row in rows if row[0].startswith("catch-up")]
     return [100 * min(row[1] for row in late), 100 * max(row[2] for row in late),
-            100 * min(row[1] for row in rows if row not in late)]
+            100 * min(row[1] for row in rows if row not in late),
+            *(access_bytes(context, work, nodes) for work in ACCESS_WORK.values() for nodes in ACCESS_NODES)]
 
 
 @dataclass(frozen=True)

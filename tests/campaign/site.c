@@ -61,7 +61,8 @@ void site_connect(struct world *world, const struct virtual_access *site,
     world_run(world, 2 * MINUTE_MS);
 }
 
-/* The delays of the events that were written from first_ms on. Each payload begins with its time. */
+/* The delays of the events that were written from first_ms on. Each payload begins with its time.
+ */
 struct delays {
     struct world *world;
     uint64_t first_ms;

@@ -38,7 +38,7 @@ void site_make_star(struct world *world);
 
 struct site_writing {
     size_t size;
-    uint64_t rate; /* Needed bytes a second. */
+    uint64_t rate;       /* Needed bytes a second. */
     uint64_t skipped_ms; /* The figures leave out the beginning. */
     uint64_t ms;         /* After that. */
 };

@@ -204,6 +204,11 @@ static void write_rare_messages(const char *directory)
     for (int i = 0; i < 2; i++)
         add_bytes(program, &size, MESSAGE, (const uint8_t[]){MESSAGE_GOODBYE}, 1);
     write_program(directory, "goodbye", program, size);
+    size = 0;
+    for (uint8_t step = 0; step < 6; step++)
+        add_bytes(program, &size, MESSAGE, (const uint8_t[27]){MESSAGE_FORWARD, step, 1, [26] = 1},
+                  27);
+    write_program(directory, "forward", program, size);
 }
 
 static void write_with_partner(const char *directory)
@@ -217,9 +222,9 @@ static void write_with_partner(const char *directory)
         ALTER, MESSAGE_RECEIPT, 0, 0, GOSSIP_NONCE_SIZE, RECEIPT_SHARES_LINKS, 0,
         ALTER, MESSAGE_RECEIPT, 1, 0, GOSSIP_NONCE_SIZE, RECEIPT_SHARES_LINKS, 0, TALK, 100, 10,
     };
-    /* A list of places names a value that the node lacks. */
+    /* The hash of a list differs, and that list names a value that the node lacks. */
     static const uint8_t values[] = {
-        ALTER, MESSAGE_PAGE, 3, 0, 48, 1, 0, TALK, 150, 10,
+        ALTER, MESSAGE_PAGE, 3, 0, 48, 1, 0, ALTER, MESSAGE_PAGE, 4, 0, 48, 1, 0, TALK, 150, 10,
     };
     /* The members fall silent first: they seem too old for a renewal. */
     static const uint8_t renewal[] = {

@@ -27,7 +27,7 @@
     "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, remove, "  \
     "evict, renew, admit, take-floor, topology, power-loss, drift, absent-after, restorable, "     \
     "push, "                                                                                       \
-    "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, access, " \
+    "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, access, "     \
     "move, name, invite, gossip or expect"
 
 static const struct {

@@ -45,7 +45,8 @@ static struct gossip_node *core_of(struct world *world, unsigned node)
 static unsigned node_of(struct world *world, uint32_t peer)
 {
     assert_int_not_equal(peer, NO_PEER);
-    return world_find_key(world, core_of(world, site_node(world))->peers.items[peer]->certificate.key);
+    return world_find_key(world,
+                          core_of(world, site_node(world))->peers.items[peer]->certificate.key);
 }
 
 static const struct forwarding *forwarding_of(struct world *world)
@@ -56,8 +57,9 @@ static const struct forwarding *forwarding_of(struct world *world)
 static struct site_figures fill_half(struct world *world, const struct virtual_access *link,
                                      size_t size)
 {
-    struct site_figures figures = site_write(
-        world, &(struct site_writing){size, link->up / 2, 10 * STORY_SECOND_MS, 10 * STORY_SECOND_MS});
+    struct site_figures figures =
+        site_write(world, &(struct site_writing){size, link->up / 2, 10 * STORY_SECOND_MS,
+                                                 10 * STORY_SECOND_MS});
 
     assert_true(figures.is_done);
     return figures;
@@ -216,12 +218,13 @@ static void write_that_waits_for_members_is_as_fast(struct story *story)
     struct world *world = begin_metered(story, 0);
     uint64_t begun_ms = world_now(world);
 
-    assert_int_equal(world_tell_with(world, SITE,
-                                     &(struct gossip_publication){.size = sizeof(struct gossip_publication),
-                                                                  .data = "x",
-                                                                  .data_size = 1,
-                                                                  .received_by = 2}),
-                     GOSSIP_OK);
+    assert_int_equal(
+        world_tell_with(world, SITE,
+                        &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                     .data = "x",
+                                                     .data_size = 1,
+                                                     .received_by = 2}),
+        GOSSIP_OK);
     assert_in_range(world_now(world) - begun_ms, 30, 80);
     story_end(story);
 }

@@ -259,8 +259,8 @@ static void test_one_member_at_its_worst(void **state)
                       " deeds, %" PRIu64 " signatures, %" PRIu64 " datagrams, %" PRIu64
                       " bytes read\n",
                       world_wrong_name(kind), within(&with, 99), with.late_ms[DELIVERIES - 1],
-                      with.deeds, excess(with.verified, without.verified), excess(with.sent, without.sent),
-                      excess(with.read_bytes, without.read_bytes));
+                      with.deeds, excess(with.verified, without.verified),
+                      excess(with.sent, without.sent), excess(with.read_bytes, without.read_bytes));
         assert_true(with.deeds > EVENTS);
         assert_int_equal(with.deliveries, DELIVERIES);
         assert_in_range(kind == WRONG_EVENTS ? median_of_floods(&with) : within(&with, 99), 0,

@@ -27,7 +27,13 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
-enum { PPM = 1000000, NAT_PORT_FIRST = 20000, NAT_PORTS = 10000, NETWORKS = 250, BURST_LEAST = 4000 };
+enum {
+    PPM = 1000000,
+    NAT_PORT_FIRST = 20000,
+    NAT_PORTS = 10000,
+    NETWORKS = 250,
+    BURST_LEAST = 4000
+};
 
 #define HOSTS   "/etc/hosts"
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
@@ -309,8 +315,9 @@ bool local_access(struct stage *stage, unsigned number, const struct virtual_acc
         return local_fail(local, "tc (of iproute2) cannot limit the rates of %s; play it --on sim",
                           local_name(local, number));
     if (access->latency_ms > 0 || access->jitter_ms > 0 || access->loss_ppm > 0)
-        journal_notice(stage->journal, stage->ops->now_ms(stage), number,
-                       "on netns, access sets only the rates and the queue; link adds delay and loss");
+        journal_notice(
+            stage->journal, stage->ops->now_ms(stage), number,
+            "on netns, access sets only the rates and the queue; link adds delay and loss");
     return true;
 }
 

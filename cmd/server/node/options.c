@@ -268,7 +268,8 @@ static int finish(struct command_line *line, struct node_options *options, int e
     options->directory = line->directory;
     options->is_check = line->given >> ROW_CHECK & 1;
     options->node.retention = amount_has_rule(&options->keep) ? &options->keep : NULL;
-    options->node.flags = GOSSIP_ASK_VERSIONS | options->restorable | (options->is_single_copy ? GOSSIP_SINGLE_COPY : 0);
+    options->node.flags = GOSSIP_ASK_VERSIONS | options->restorable |
+                          (options->is_single_copy ? GOSSIP_SINGLE_COPY : 0);
     return line->is_of_program ? GOSSIP_OK : spell_ports(options);
 }
 
@@ -405,8 +406,9 @@ const struct command_option node_option_table[] = {
     {.name = "single-copy",
      OPTION_FLAG(struct node_options, is_single_copy),
      .since = 6,
-     .text = "for a line that is paid by the byte: send each own event to one peer, which passes it "
-             "on. Without this option, a node does so only while its uplink is full"},
+     .text =
+         "for a line that is paid by the byte: send each own event to one peer, which passes it "
+         "on. Without this option, a node does so only while its uplink is full"},
     {.name = "absent-after",
      OPTION_TIME(struct node_options, node.absent_ms),
      .since = 3,

@@ -27,7 +27,7 @@ struct node_options {
     const char *advertise;  /* NULL: none. */
     uint8_t restorable;     /* Bits of enum gossip_option_flag. */
     bool is_single_copy;
-    uint64_t unheard_ms;    /* 0: never. */
+    uint64_t unheard_ms; /* 0: never. */
     const char *http_text;
     bool is_http_open;
     bool has_http;

@@ -645,8 +645,8 @@ static void sim_close(struct stage *stage)
     .disk = sim_disk, .prune = sim_prune, .leave = sim_leave, .order = sim_order,                  \
     .read_members = sim_read_members, .read_clocks = sim_read_clocks,                              \
     .count_traffic = sim_count_traffic, .verdict = sim_verdict, .reboot = sim_reboot,              \
-    .nat = sim_nat, .access = sim_access, .move = sim_move, .point_name = sim_point_name, .verb = sim_verb,              \
-    .invite = sim_invite, .read_state = sim_read_state, .close = sim_close
+    .nat = sim_nat, .access = sim_access, .move = sim_move, .point_name = sim_point_name,          \
+    .verb = sim_verb, .invite = sim_invite, .read_state = sim_read_state, .close = sim_close
 
 enum {
     ALL_BUT_PROGRAMS = ((1U << ABILITIES) - 1) & ~(1U << ABILITY_PROGRAMS | 1U << ABILITY_SERVERS)

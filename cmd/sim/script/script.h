@@ -152,8 +152,8 @@ enum ability {
     ABILITY_PROGRAMS,   /* Run another program as a node. */
     ABILITY_COMMANDS,   /* Run the user's program, and commands beside it. */
     ABILITY_FORGETTING, /* Start nodes without their clocks. */
-    ABILITY_HOSTS,      /* Give each node a machine with its own boot, line, NAT, address and name. */
-    ABILITY_SERVERS,    /* Honour the settings of sockets and logs. */
+    ABILITY_HOSTS,   /* Give each node a machine with its own boot, line, NAT, address and name. */
+    ABILITY_SERVERS, /* Honour the settings of sockets and logs. */
     ABILITIES,
 };
 

@@ -12,7 +12,8 @@ enum quality { DOWN, UP, LATENCY, JITTER, LOSS, QUEUE, QUALITIES };
 static const char *const quality_words[QUALITIES] = {"down",   "up",   "latency",
                                                      "jitter", "loss", "queue"};
 
-static void read_quality(struct script_reader *reader, enum quality quality, struct virtual_access *access)
+static void read_quality(struct script_reader *reader, enum quality quality,
+                         struct virtual_access *access)
 {
     if (quality == DOWN)
         access->down = reader_need_bandwidth(reader);

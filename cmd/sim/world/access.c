@@ -4,8 +4,8 @@ enum { PERCENT = 10000 };
 
 #define RATES(down_kbit, up_kbit) .down = (down_kbit)*ACCESS_KBIT, .up = (up_kbit)*ACCESS_KBIT
 
-const char *const access_names[ACCESS_PROFILES] = {
-    "lte", "wifi", "satellite", "2g", "bufferbloat", "asymmetric", "awful"};
+const char *const access_names[ACCESS_PROFILES] = {"lte",         "wifi",       "satellite", "2g",
+                                                   "bufferbloat", "asymmetric", "awful"};
 
 const struct virtual_access access_profiles[ACCESS_PROFILES] = {
     [ACCESS_LTE] = {RATES(10000, 3000), .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 30,

@@ -44,8 +44,9 @@ void world_configure(struct world *world, unsigned number, const char *lines)
 
 bool world_honours(const struct command_option *setting)
 {
-    static const char *const names[] = {"join",          "advertise", "keep",      "restorable",
-                                        "unheard-after", "without",   "store-max", "lan", "single-copy"};
+    static const char *const names[] = {"join",       "advertise",     "keep",
+                                        "restorable", "unheard-after", "without",
+                                        "store-max",  "lan",           "single-copy"};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         if (strcmp(setting->name, names[i]) == 0)
