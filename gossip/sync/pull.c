@@ -537,8 +537,12 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
         if (want->number == NO_AUTHOR)
             continue;
         author = node->authors.items[want->number];
-        if (author->asked_until > node->now_ms && author->asked_peer != number)
-            return false;
+        if (author->asked_until > node->now_ms && author->asked_peer != number) {
+            /* The other peer keeps its promise, but must not stop one that is nearly done. */
+            if (!race_leads(node, peer, node->peers.items[author->asked_peer], author))
+                return false;
+            continue;
+        }
         author->asked_peer = number;
         author->asked_until = peer->pull.promise_ms;
     }

@@ -52,6 +52,18 @@ static size_t lead_of(const struct gossip_node *node, const struct peer *peer, u
     return run == NULL || run->first > next ? 0 : run_arrived(run);
 }
 
+bool race_leads(const struct gossip_node *node, const struct peer *peer, const struct peer *rival,
+                const struct author *author)
+{
+    const struct run *own =
+        runs_at(&node->runs, author->stored.id, author->tail.seq + 1, peer->number);
+    const struct run *theirs =
+        runs_at(&node->runs, author->stored.id, author->tail.seq + 1, rival->number);
+
+    return own != NULL && own->first <= author->tail.seq + 1 &&
+           (theirs == NULL || run_arrived(own) > run_arrived(theirs));
+}
+
 static bool beats(const struct gossip_node *node, const struct peer *rival, const struct peer *peer,
                   uint64_t next)
 {

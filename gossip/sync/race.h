@@ -22,6 +22,10 @@ void race_enter(struct peer *peer);
 struct peer *race_note_part(struct gossip_node *node, struct peer *peer,
                             const struct wire_run_part *part, bool is_new);
 
+/* Whether peer has sent more than rival of the run that we need next of this author. */
+bool race_leads(const struct gossip_node *node, const struct peer *peer, const struct peer *rival,
+                const struct author *author);
+
 /* How long a pull keeps others from being asked without bringing a whole run. */
 uint64_t race_trust_ms(const struct gossip_node *node, const struct peer *peer);
 
