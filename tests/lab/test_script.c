@@ -29,6 +29,10 @@
     "push, "                                                                                       \
     "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, access, "     \
     "move, name, invite, gossip or expect"
+#define QUALITIES "down, up, latency, jitter, loss or queue"
+#define A_LINE                                                                                     \
+    "another node, off, a profile (lte, wifi, satellite, 2g, bufferbloat, asymmetric or awful), "  \
+    "or " QUALITIES
 
 static const struct {
     const char *text;
@@ -269,6 +273,19 @@ static const struct {
     {BYTES("nodes 3\nlink n1 -> n2\n"), "2: found the end of the line, expected latency, jitter, "
                                         "loss, duplicate, reorder or bandwidth, each once"},
     {BYTES("nodes 3\nlink n1 latency 5ms\n"), "2: found latency, expected another node, -> or <->"},
+    {BYTES("nodes 3\naccess n1\n"), "2: found the end of the line, expected " A_LINE},
+    {BYTES("nodes 3\naccess n1 5g\n"), "2: found 5g, expected " A_LINE},
+    {BYTES("nodes 3\naccess lte\n"), "2: found lte, expected a node: n1 n2 n3"},
+    {BYTES("nodes 3\naccess n1 off up 1Mbit/s\n"), "2: found up, expected the end of the line"},
+    {BYTES("nodes 3\naccess n1 lte wifi\n"), "2: found wifi, expected " QUALITIES ", each once"},
+    {BYTES("nodes 3\naccess n1 up 1Mbit/s up 2Mbit/s\n"),
+     "2: found up, expected " QUALITIES ", each once"},
+    {BYTES("nodes 3\naccess n1 down 0kbit/s\n"),
+     "2: found 0kbit/s, expected a bandwidth such as 64KiB/s or 2Mbit/s, from 1B/s to 1024MiB/s"},
+    {BYTES("nodes 3\naccess n1 queue 0ms\n"),
+     "2: found 0ms, expected the queue, a time from 1ms to 60000ms"},
+    {BYTES("nodes 3\naccess n1 loss 101%\n"),
+     "2: found 101%, expected a share from 0% to 100%, such as 5% or 0.5%"},
     {BYTES("nodes 3\nbackup n1\n"),
      "2: found n1, which runs, expected one that does not run: stop or kill it first"},
     {BYTES("nodes 3\nstop n1\nrestore n1\n"),
@@ -443,6 +460,43 @@ static void read_good(const char *text, struct script *ret_script)
 
     if (!script_read(ret_script, "x.lab", text, strlen(text), error))
         fail_msg("%s", error);
+}
+
+static void test_access(void **state)
+{
+    static const struct {
+        const char *text;
+        unsigned nodes;
+        struct virtual_access access;
+    } cases[] = {
+        {"access a off", 1, {0}},
+        {"access a b up 1Mbit/s", 2, {.up = 125000, .queue_ms = 200}},
+        {"access * loss 1% queue 2s jitter 3ms latency 4ms up 5kB/s down 6kB/s",
+         3,
+         {6000, 5000, 2000, 4, 3, 10000}},
+        {"access a 2G for 5s", 1, {12500, 5000, 1000, 300, 200, 20000}},
+        {"access a lte up 1Mbit/s", 1, {1250000, 125000, 200, 30, 30, 5000}},
+        {"access wifi wifi", 1, {625000, 625000, 200, 3, 30, 20000, 1000, 100}},
+        {"access wifi a satellite", 2, {1250000, 125000, 200, 300, 0, 5000}},
+        {"access a bufferbloat", 1, {1000000, 125000, 2000, 15}},
+        {"access a asymmetric", 1, {2000000, 16000, 200, 20}},
+        {"access a awful", 1, {250000, 250000, 200, 50, 300, 100000}},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct script script;
+        const struct statement *statement;
+        char text[128];
+
+        snprintf(text, sizeof(text), "nodes a b wifi\n%s\n", cases[i].text);
+        read_good(text, &script);
+        statement = &script.statements[1];
+        assert_int_equal(statement->kind, STATEMENT_ACCESS);
+        assert_int_equal(node_set_count(statement->nodes), cases[i].nodes);
+        assert_memory_equal(&statement->access, &cases[i].access, sizeof(cases[i].access));
+        script_clear(&script);
+    }
 }
 
 static void test_nodes(void **state)
@@ -842,6 +896,7 @@ int main(void)
         cmocka_unit_test(test_too_long),
         cmocka_unit_test(test_cut_off),
         cmocka_unit_test(test_nodes),
+        cmocka_unit_test(test_access),
         cmocka_unit_test(test_times),
         cmocka_unit_test(test_what),
         cmocka_unit_test(test_words),

@@ -27,6 +27,45 @@ class LanguageTest(labs.LabTest):
     def refusal(self, script, *options):
         return self.lab("check", self.write(script), *options, code=DAMAGED)[1]
 
+    def test_access_is_shared(self):
+        """Three peers send 20 kB each. That takes 2 s on a link for each pair, and 6 s on one line."""
+        for line, least, most in ("link * -> n1 bandwidth 10kB/s", 2000, 4500), ("access n1 down 10kB/s", 6000, 60000):
+            with self.subTest(line=line):
+                self.play(f"nodes 4\n{line}\nat 20s publish n2..n4 of 20kB\nexpect no-loss within 60s\n")
+                self.assertTrue(least <= max(self.latencies()) <= most, self.latencies())
+
+    def test_access_ends(self):
+        """`for` brings the earlier line back, and `off` removes it."""
+        self.play("""nodes 2
+            access n1 latency 100ms
+            at 10s publish n1
+            at 15s access n1 latency 300ms for 10s
+            at 20s publish n1
+            at 30s publish n1
+            at 35s access n1 off
+            at 40s publish n1
+            expect no-loss within 10s
+            """)
+        self.assertEqual([ms // 100 for ms in self.latencies()], [1, 3, 1, 0])
+
+    def test_access_of_a_clone(self):
+        """It gets the line of its original, and loses it at the same time."""
+        self.play("""nodes a b
+            access a latency 300ms for 30s
+            at 5s stop a
+            clone a as c
+            start c
+            at 20s publish b
+            at 40s publish b
+            expect events c 2 within 10s
+            """)
+        self.assertEqual([ms // 100 for ms in self.latencies()], [3, 0])
+
+    def test_access_needs_machines(self):
+        error = self.lab("run", self.write("nodes 2\naccess n1 lte\n"), "--on", "local", code=DAMAGED)[1]
+        self.assertIn("x.lab:2: found access, which needs a machine for each node", error)
+        self.assertIn("play it with --on sim or netns", error)
+
     def test_topologies(self):
         """An event takes as many hops as its path has, also after a heal."""
         for shape, hops in {"line": "123456", "ring": "123321", "grid": "121232",

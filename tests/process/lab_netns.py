@@ -11,6 +11,7 @@ import os
 import shutil
 import subprocess
 import sys
+import unittest
 
 import labs
 from labs import DAMAGED, NO, LabTest
@@ -63,6 +64,27 @@ class NetnsTest(LabTest):
 
     def test_values(self):
         self.assert_values("netns")
+
+    @unittest.skipUnless(shutil.which("tc"), "needs tc")
+    def test_access(self):
+        """Each direction has its rate. At 1 kB/s the events need a minute, however fast the machine is."""
+        for slow, fast in ("up", "down"), ("down", "up"):
+            held, free = ("n1", "n2") if slow == "up" else ("n2", "n1")
+            with self.subTest(slow=slow):
+                self.verdict(f"""nodes 2
+                    period 100ms
+                    expect ready within 60s
+                    access n1 {fast} 100Mbit/s
+                    publish {free} of 60kB
+                    expect events * 1 within 60s
+                    access n1 {slow} 1kB/s {fast} 100Mbit/s
+                    publish {held} of 60kB
+                    expect events {free} 1 for 2s
+                    access n1 off
+                    expect events * 2 within 60s
+                    """, "netns")
+        self.verdict("nodes 2\naccess n1 lte for 1s\npublish *\nexpect converged within 60s\n", "netns")
+        self.assertIn("on netns, access sets only the rates and the queue", self.read("events.jsonl"))
 
     def test_links(self):
         """The kernel cuts and loses, in one direction; of what it does the nodes are not told."""

@@ -630,6 +630,110 @@ static void test_bandwidth(void **state)
 }
 
 /* Up 100, down 50, from when the link was set. */
+/* With its headers, such a datagram takes 100 ms on a line of 10,000 bytes a second. */
+static void send_kilobyte(struct world *world, unsigned from, unsigned address)
+{
+    static const uint8_t data[1000 - VIRTUAL_HEADER_SIZE];
+
+    send_bytes(world, from, address, data, sizeof(data));
+}
+
+static void test_access_is_shared(void **state)
+{
+    struct world world = begin(&(struct virtual_link){0});
+
+    (void)state;
+    virtual_network_set_access(world.network, 0,
+                               &(struct virtual_access){.down = 20000, .up = 10000});
+    for (unsigned i = 1; i < HOSTS; i++) {
+        send_kilobyte(&world, 0, i);
+        send_kilobyte(&world, i, 0);
+    }
+    advance(&world, 0);
+    for (unsigned ms = 0; ms <= 300; ms++) {
+        assert_int_equal(waiting(&world, 0), ms < 150 ? ms / 50 : 3);
+        for (unsigned i = 1; i < HOSTS; i++)
+            assert_int_equal(waiting(&world, i), ms >= 100 * i);
+        advance(&world, 1);
+    }
+    assert_int_equal(virtual_network_up(world.network, 0).bytes, 3000);
+    assert_int_equal(virtual_network_down(world.network, 0).datagrams, 3);
+    assert_int_equal(virtual_network_down(world.network, 1).bytes, 1000);
+    check_ends(&world, 0);
+    end(&world);
+}
+
+static void test_access_delays_add_up(void **state)
+{
+    struct world world = begin(&(struct virtual_link){.latency_ms = 7});
+
+    (void)state;
+    virtual_network_set_access(world.network, 0, &(struct virtual_access){.latency_ms = 100});
+    virtual_network_set_access(world.network, 1, &(struct virtual_access){.latency_ms = 20});
+    send_number(&world, 0, 1, 1);
+    send_number(&world, 2, 3, 2);
+    for (unsigned ms = 0; ms <= 127; ms++) {
+        assert_int_equal(waiting(&world, 1), ms == 127);
+        assert_int_equal(waiting(&world, 3), ms >= 7);
+        advance(&world, 1);
+    }
+    virtual_network_set_access(world.network, 0, &(struct virtual_access){0});
+    send_number(&world, 0, 2, 3);
+    advance(&world, 7);
+    assert_int_equal(receive_number(&world, 2), 3);
+    check_ends(&world, 0);
+    end(&world);
+}
+
+/* A queue holds what the line sends in its time, but at least four full datagrams. */
+static void test_access_queue(void **state)
+{
+    static const struct {
+        uint32_t queue_ms;
+        bool is_up;
+        size_t passed;
+    } cases[] = {{1000, true, 10}, {1000, false, 10}, {1, true, 4}, {1, false, 4}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct world world = begin(&(struct virtual_link){0});
+        unsigned to = cases[i].is_up ? 1 : 0;
+
+        virtual_network_set_access(world.network, 0,
+                                   &(struct virtual_access){10000, 10000, cases[i].queue_ms});
+        for (unsigned j = 0; j < 20; j++)
+            send_kilobyte(&world, 1 - to, to);
+        for (unsigned ms = 0; ms < 2000; ms++)
+            advance(&world, 1);
+        assert_int_equal(waiting(&world, to), cases[i].passed);
+        assert_int_equal(stats_of(&world).lost_in_queues, 20 - cases[i].passed);
+        assert_int_equal(
+            (cases[i].is_up ? virtual_network_up : virtual_network_down)(world.network, 0).bytes,
+            20000);
+        check_ends(&world, 0);
+        end(&world);
+    }
+}
+
+static void test_access_loses_both_ways(void **state)
+{
+    struct world world = begin(&(struct virtual_link){0});
+
+    (void)state;
+    virtual_network_set_access(world.network, 0, &(struct virtual_access){.loss_ppm = 500000});
+    for (uint32_t i = 0; i < 200; i++) {
+        send_number(&world, 0, 1, i);
+        send_number(&world, 1, 0, i);
+        send_number(&world, 1, 2, i);
+    }
+    advance(&world, 1);
+    assert_in_range(waiting(&world, 0), 70, 130);
+    assert_in_range(waiting(&world, 1), 70, 130);
+    assert_int_equal(waiting(&world, 2), 200);
+    check_ends(&world, 0);
+    end(&world);
+}
+
 static void test_flaps(void **state)
 {
     struct world world = begin(&(struct virtual_link){0});
@@ -1364,6 +1468,10 @@ int main(void)
         cmocka_unit_test(test_corruption),
         cmocka_unit_test(test_truncation),
         cmocka_unit_test(test_bandwidth),
+        cmocka_unit_test(test_access_is_shared),
+        cmocka_unit_test(test_access_delays_add_up),
+        cmocka_unit_test(test_access_queue),
+        cmocka_unit_test(test_access_loses_both_ways),
         cmocka_unit_test(test_flaps),
         cmocka_unit_test(test_cuts),
         cmocka_unit_test(test_default),

@@ -143,6 +143,22 @@ static void plan_ending(struct play *play, struct deed deed, uint64_t script_ms)
         .deed = deed, .due_ms = play_now(play) + for_ms, .script_ms = script_ms + for_ms};
 }
 
+/* A clone gets a line like that of its original, for as long. */
+static void copy_access(struct play *play, const struct deed *clone)
+{
+    unsigned copy = statement_of(play, clone)->copy;
+
+    for (size_t i = 0; i < play->setting_count; i++) {
+        struct deed *setting = &play->settings[i];
+
+        if (statement_of(play, setting)->kind != STATEMENT_ACCESS ||
+            node_set_is_empty(node_set_common(setting->nodes, clone->nodes)))
+            continue;
+        setting->nodes = node_set_union(setting->nodes, node_set_of(copy));
+        play_at_node(play, statement_of(play, setting), copy);
+    }
+}
+
 void play_perform(struct play *play, size_t index, uint64_t script_ms)
 {
     const struct statement *statement = &play->script->statements[index];
@@ -167,6 +183,7 @@ void play_perform(struct play *play, size_t index, uint64_t script_ms)
         play->lots[statement->kind] = lots;
     } else if (statement->kind == STATEMENT_CLONE && !play->failed) {
         change_links(play, &deed);
+        copy_access(play, &deed);
     } else if (statement->for_ms > 0) {
         plan_ending(play, deed, script_ms);
     }
@@ -205,14 +222,18 @@ static void set_again(struct play *play, const struct statement *fault, unsigned
 
 static void end_setting(struct play *play, const struct deed *deed)
 {
+    struct node_set nodes = deed->nodes;
     size_t kept = 0;
 
-    for (size_t i = 0; i < play->setting_count; i++)
+    for (size_t i = 0; i < play->setting_count; i++) {
         if (play->settings[i].number != deed->number)
             play->settings[kept++] = play->settings[i];
+        else
+            nodes = play->settings[i].nodes; /* With the clones that were made since. */
+    }
     play->setting_count = kept;
     for (unsigned i = 0; i < play->script->node_count; i++)
-        if (node_set_has(&deed->nodes, i))
+        if (node_set_has(&nodes, i))
             set_again(play, statement_of(play, deed), i);
 }
 

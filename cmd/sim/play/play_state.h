@@ -101,7 +101,7 @@ struct play {
     struct ending *endings;
     size_t ending_count;
     size_t ending_capacity;
-    struct deed *settings; /* Of clocks and disks, in order, without those that have ended. */
+    struct deed *settings; /* Of clocks, disks and lines, in order, unless they have ended. */
     size_t setting_count;
     size_t setting_capacity;
     uint64_t holders[SCRIPT_NODES_MAX]; /* The deed that has last changed each process. */

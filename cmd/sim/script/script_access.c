@@ -29,12 +29,22 @@ static void read_quality(struct script_reader *reader, enum quality quality,
         access->queue_ms = (uint32_t)reader_need_time(reader, "the queue", 1, TIME_MAX_MS);
 }
 
+/* Nodes are often called after their lines, as in `access wifi wifi`. */
+static bool is_of_line(const struct token *token)
+{
+    return token_is_word(token, "off") ||
+           token_find_word(token, access_names, ACCESS_PROFILES) >= 0 ||
+           token_find_word(token, quality_words, QUALITIES) >= 0;
+}
+
 void reader_read_access(struct script_reader *reader, struct statement *statement)
 {
     bool is_said[QUALITIES] = {false};
     int profile;
 
+    reader->ends_nodes = is_of_line;
     reader_need_choice(reader, statement);
+    reader->ends_nodes = NULL;
     if (reader_take_word(reader, "off"))
         return;
     statement->access.queue_ms = ACCESS_QUEUE_MS;

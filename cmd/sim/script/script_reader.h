@@ -44,6 +44,8 @@ struct script_reader {
     struct token tokens[TOKENS_MAX + 1]; /* Of the present line. */
     size_t token_count;
     size_t next;
+    /* A word for which this is true ends a list of nodes, even if a node has that name. Or NULL. */
+    bool (*ends_nodes)(const struct token *token);
     char *error;
     bool failed;
 };

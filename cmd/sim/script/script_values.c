@@ -402,7 +402,8 @@ struct node_set reader_need_nodes(struct script_reader *reader, bool *ret_is_all
         if (!node_set_is_empty(node_set_common(nodes, more)))
             reader_refuse(reader, token, "each node once");
         nodes = node_set_union(nodes, more);
-    } while (!reader->failed && reader_names_node(reader, reader_peek(reader)));
+    } while (!reader->failed && reader_names_node(reader, reader_peek(reader)) &&
+             (reader->ends_nodes == NULL || !reader->ends_nodes(reader_peek(reader))));
     return nodes;
 }
 
