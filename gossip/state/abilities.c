@@ -36,6 +36,7 @@ static const struct {
     [CAN_TELL_OF_NEWCOMERS] = {V0_4, MARK_ONLY},
     [CAN_REOPEN_PATHS] = {V0_4, MARK_ONLY},
     [CAN_READ_GOODBYES] = {V0_6, VERSION_OR_ASSUMED},
+    [CAN_FORWARD] = {V0_6, VERSION_OR_ASSUMED},
 };
 
 uint32_t ability_since(enum peer_ability ability)

@@ -94,6 +94,7 @@ struct author {
     uint64_t asked_seq;
 
     uint32_t source;      /* The peer that brought its last delivered event. */
+    uint64_t requested;   /* Its writer has asked us to push the events up to here: forward.c. */
     uint32_t asked_peer;  /* The peer that was last asked for its events. */
     uint64_t asked_until; /* Ask no other peer before then. */
     uint64_t named;       /* Its last event that an event of another key had seen. */

@@ -57,11 +57,12 @@ struct race_entry {
     uint8_t author[GOSSIP_ID_SIZE]; /* Of its last part. */
     uint64_t begun_ms;              /* When the present lap began; 0: no part has come yet. */
     uint64_t bytes;                 /* What has come in this lap. */
-    uint64_t rate;                  /* Bytes a second in the lap before. */
+    uint64_t rate;                  /* Bytes a second in the last laps. */
     uint64_t new_ms;                /* When it last brought something new. */
-    /* These two outlast a pull, and count from the last run that it has completed. */
+    /* These three outlast a pull, and count from the last run that it has completed. */
     uint64_t unproven; /* Bytes of runs that we need next. */
     unsigned wins;
+    uint64_t won_rate; /* The best rate of the peers that it has beaten. */
 };
 
 /* What we have asked a peer for and not yet received completely: pull.c. While it is open, the peer
@@ -210,8 +211,7 @@ struct forward_peer {
     unsigned offers;      /* Our questions about its fitness that it has not answered. */
     uint64_t said_ms;     /* When it last told its fitness, or we asked. */
     uint64_t failed_ms;   /* When it last failed as our forwarder or monitor; 0: never. */
-    uint64_t begun_ms;    /* When we last began to pass its events on, */
-    uint64_t until_ms;    /* and until when we do so. */
+    uint64_t until_ms;    /* Until when we pass its events on. */
     uint64_t withheld;    /* The first own event that we last did not serve to it, */
     uint64_t withheld_ms; /* and since when. */
 };

@@ -5,6 +5,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/uplink.h"
@@ -22,7 +23,10 @@ enum {
     LEASE_MS = 30000,
     /* We want to know a forwarder, a monitor and a spare one. */
     KNOWN_WANTED = 3,
-    OFFERS_MAX = 4, /* A peer that leaves so many questions in a row unanswered is too old. */
+    /* A peer that leaves so many questions in a row unanswered may be too old, or our line is down.
+     * A writer asks it again after the pause. */
+    OFFERS_MAX = 4,
+    OFFERS_PAUSE_MS = 30000,
     SEEK_PAUSE_MS = 200,
     /* What a peer has said of its line, and a failure as forwarder, count for so long. */
     REMEMBERED_MS = 600000,
@@ -78,6 +82,9 @@ static enum forward_fitness fitness_of(const struct gossip_node *node, const str
 {
     const struct forward_peer *forward = &peer->spread.forward;
 
+    /* On a line that is paid by the byte we do not ask again, unless the peer could not help. */
+    if ((node->options.flags & GOSSIP_SINGLE_COPY) != 0 && forward->fitness != FITNESS_UNABLE)
+        return forward->fitness;
     return forward->fitness == FITNESS_WIDE || node->now_ms - forward->said_ms < REMEMBERED_MS
                ? forward->fitness
                : FITNESS_UNKNOWN;
@@ -137,13 +144,36 @@ static bool suits_as_monitor(const struct gossip_node *node, const struct peer *
            fitness_of(node, peer) != FITNESS_UNABLE;
 }
 
-static bool is_worth_asking(const struct gossip_node *node, const struct peer *peer)
+static bool is_asked(const struct gossip_node *node, const struct peer *peer)
 {
     const struct forward_peer *forward = &peer->spread.forward;
 
-    return fitness_of(node, peer) == FITNESS_UNKNOWN && forward->offers < OFFERS_MAX &&
-           (forward->offers == 0 || node->now_ms - forward->said_ms >= peer_patience(peer)) &&
-           hears_most(node, peer);
+    return forward->offers > 0 && node->now_ms - forward->said_ms < peer_patience(peer);
+}
+
+static bool is_writing(const struct gossip_node *node)
+{
+    return node->now_ms - node->uplink.judged_ms < TICK_MS;
+}
+
+/* A node that does not write asks each peer only until it has answered once, and only a few times.
+ */
+static bool is_worth_asking(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct forward_peer *forward = &peer->spread.forward;
+    bool is_first = forward->fitness == FITNESS_UNKNOWN && forward->offers < OFFERS_MAX;
+
+    if (fitness_of(node, peer) != FITNESS_UNKNOWN || is_asked(node, peer) ||
+        !peer_can(peer, CAN_FORWARD))
+        return false;
+    if (!is_first && (!is_writing(node) || node->now_ms - forward->said_ms < OFFERS_PAUSE_MS))
+        return false;
+    return hears_most(node, peer);
+}
+
+static bool may_answer(const struct gossip_node *node, const struct peer *peer)
+{
+    return is_asked(node, peer) || is_worth_asking(node, peer);
 }
 
 static uint32_t find_best(const struct gossip_node *node,
@@ -169,12 +199,9 @@ static int seek(struct gossip_node *node)
     node->forwarding.seek_ms = node->now_ms + SEEK_PAUSE_MS;
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
-        const struct forward_peer *forward = &peer->spread.forward;
-        bool is_asked =
-            forward->offers > 0 && node->now_ms - forward->said_ms < peer_patience(peer);
 
         known += is_there(peer) && failed_ms(node, peer) == 0 &&
-                 (forward->fitness == FITNESS_WIDE || is_asked);
+                 (peer->spread.forward.fitness == FITNESS_WIDE || is_asked(node, peer));
     }
     for (; known < KNOWN_WANTED && error >= 0; known++) {
         uint32_t number = find_best(node, is_worth_asking);
@@ -266,15 +293,15 @@ static void replace(struct gossip_node *node)
     struct forwarding *forwarding = &node->forwarding;
     struct peer *peer = node->peers.items[forwarding->forwarder];
     uint64_t failures = ++forwarding->failures;
+    uint64_t allowed = (uint64_t)FAILURES_MAX * patience_factor(node);
 
     peer->spread.forward.failed_ms = node->now_ms;
-    if (failures >= FAILURES_MAX * patience_factor(node) &&
-        (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
+    if (failures >= allowed && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
         forwarding->pause_ms =
-            node->now_ms + (PAUSE_FIRST_MS << least(failures - FAILURES_MAX, PAUSE_DOUBLINGS));
+            node->now_ms + (PAUSE_FIRST_MS << least(failures - allowed, PAUSE_DOUBLINGS));
     forwarding->handed_bytes += forwarding->owed.bytes;
     dismiss(node);
-    forwarding->is_released = choose(node) && failures >= FAILURES_MAX * patience_factor(node);
+    forwarding->is_released = choose(node) && failures >= allowed;
     hand_on(node);
 }
 
@@ -321,7 +348,7 @@ bool forward_is_sought(const struct gossip_node *node)
     if (patience_factor(node) == 1 || node->forwarding.forwarder != NO_PEER ||
         node->now_ms - node->uplink.found_ms >= SOUGHT_MS)
         return false;
-    return find_best(node, hears_most) != NO_PEER;
+    return !node->receipts.is_hurried && find_best(node, may_answer) != NO_PEER;
 }
 
 bool forward_take_change(struct gossip_node *node)
@@ -398,6 +425,9 @@ static void hear_forwarder(struct gossip_node *node, uint64_t have)
         watch->forwarder_strikes = 0;
     else
         watch->forwarder_strikes++;
+    /* A lost push is not repeated. An exchange shows the forwarder what to pull. */
+    if (watch->forwarder_strikes > 0)
+        peer_want_exchange(&node->peers, node->peers.items[node->forwarding.forwarder]);
 }
 
 static void hear_monitor(struct gossip_node *node, uint64_t have)
@@ -495,7 +525,7 @@ int forward_time(struct gossip_node *node)
         error = ask(node, dismissed, FORWARD_OFFER, 0);
     /* With the option we ask before the first write. Else only a node that writes asks. */
     if (error >= 0 && node->now_ms >= forwarding->seek_ms && uplink_is_dear(node) &&
-        (!node->uplink.is_narrow || node->now_ms - node->uplink.judged_ms < TICK_MS))
+        (!node->uplink.is_narrow || is_writing(node)))
         error = seek(node);
     return error;
 }
@@ -543,14 +573,16 @@ static void begin_passing(struct gossip_node *node, struct peer *writer, uint32_
 {
     struct forward_peer *forward = &writer->spread.forward;
     bool is_new = forward->until_ms <= node->now_ms;
+    struct author *asked;
 
     forward->until_ms = node->now_ms + LEASE_MS;
-    /* A writer must not make us push the same events again and again. */
-    if (!is_new || node->now_ms - forward->begun_ms < TICK_MS)
+    if (!is_new || author == NO_AUTHOR)
         return;
-    forward->begun_ms = node->now_ms;
-    if (author != NO_AUTHOR && first <= node->authors.items[author]->saved &&
-        first > node->authors.items[author]->stored.floor)
+    /* A writer must not make us push the same events again and again. */
+    asked = node->authors.items[author];
+    first = most(first, most(asked->requested, asked->stored.floor) + 1);
+    asked->requested = asked->stored.have;
+    if (first <= asked->saved)
         node->forwarding.request = (struct gossip_dot){author, first};
 }
 

@@ -28,7 +28,8 @@ uint64_t race_trust_ms(const struct gossip_node *node, const struct peer *peer)
     uint64_t promise_ms =
         entry->rate < TRICKLE_RATE ? GOSSIP_PROMISE_MS : node->pulls.promise_max_ms;
 
-    if (entry->unproven > GOSSIP_RUN_SIZE_MAX)
+    if (entry->unproven > GOSSIP_RUN_SIZE_MAX ||
+        (entry->wins > 0 && MUCH_FASTER * entry->rate < entry->won_rate))
         return (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
     return GOSSIP_PROMISES_MAX * promise_ms << entry->wins;
 }
@@ -85,14 +86,18 @@ struct peer *race_note_part(struct gossip_node *node, struct peer *peer,
     struct race_entry *entry = &peer->pull.race;
     uint32_t author = authors_find(&node->authors, part->author);
     uint64_t next = author == NO_AUTHOR ? 1 : node->authors.items[author]->tail.seq + 1;
+    uint64_t rate;
 
     memcpy(entry->author, part->author, GOSSIP_ID_SIZE);
-    entry->bytes += part->data.size;
     if (is_new)
         entry->new_ms = node->now_ms;
+    /* Only bytes that bring the author's next event nearer count. Others cost a liar nothing. */
+    if (is_new && part->first <= next)
+        entry->bytes += part->data.size;
     if (is_new && part->last < next) {
         entry->unproven = 0;
         entry->wins = 0;
+        entry->won_rate = 0;
     } else if (is_new && part->first <= next) {
         entry->unproven += part->data.size;
     }
@@ -100,7 +105,8 @@ struct peer *race_note_part(struct gossip_node *node, struct peer *peer,
         entry->begun_ms = node->now_ms;
     if (node->now_ms - entry->begun_ms < lap_ms(peer))
         return NULL;
-    entry->rate = entry->bytes * 1000 / (node->now_ms - entry->begun_ms);
+    rate = entry->bytes * 1000 / (node->now_ms - entry->begun_ms);
+    entry->rate = entry->rate == 0 ? rate : (3 * entry->rate + rate) / 4;
     entry->begun_ms = node->now_ms;
     entry->bytes = 0;
     for (size_t i = 0; i < node->peers.met_count; i++) {
@@ -108,6 +114,7 @@ struct peer *race_note_part(struct gossip_node *node, struct peer *peer,
 
         if (!beats(node, rival, peer, next))
             continue;
+        rival->pull.race.won_rate = most(rival->pull.race.won_rate, entry->rate);
         while (rival->pull.race.wins < WINS_MAX &&
                rival->pull.proven_ms + race_trust_ms(node, rival) < node->now_ms + RACES_APART_MS)
             rival->pull.race.wins++;

@@ -8,7 +8,8 @@
  * limit. Then the source that is behind stops, and the other gets twice as long until the next
  * race.
  *
- * A source that has sent more than the longest run without completing one wins no more races.
+ * A source that has sent more than the longest run without completing one wins no more races. A
+ * winner that slows down to a quarter of the loser's rate must race again at once.
  */
 #ifndef GOSSIP_RACE_H
 #define GOSSIP_RACE_H

@@ -480,7 +480,8 @@ static int push_causes(struct gossip_node *node)
     return error;
 }
 
-/* A new forwarder gets the whole line. The peers that it hears get from it what still waits here.
+/* A new forwarder gets the whole line. The peers that it hears get our waiting events from it, and
+ * ask again for any others.
  */
 static void clear_line(struct gossip_node *node)
 {

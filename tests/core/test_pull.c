@@ -4,6 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/sync/pull.h"
+#include "gossip/sync/race.h"
 #include "gossip/sync/receive.h"
 #include "gossip/sync/serve.h"
 #include "gossip/library/service.h"
@@ -94,6 +95,41 @@ GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
             OK(pull_time(n1));
         }
         assert_in_range(n1->now_ms, end_ms, end_ms + peer_patience(peer));
+    }
+}
+
+/* For five seconds n3 sends 10 kB a second of a long run. n2 sends as much of the same run, but
+ * only so many bytes in each 1,000 are new. Returns whether n3 has lost a race. */
+static bool race(size_t new_bytes)
+{
+    static const uint8_t data[1000];
+    struct wire_run_part part = {.author = author_of(n1, n2)->stored.id, .first = 2, .last = 2};
+    bool has_lost = false;
+
+    for (int i = 0; i < 50; i++) {
+        part.data = (struct wire_bytes){data, new_bytes};
+        race_note_part(n1, peer_of(n1, n2), &part, true);
+        part.data.size = sizeof(data) - new_bytes;
+        race_note_part(n1, peer_of(n1, n2), &part, false);
+        part.data.size = sizeof(data);
+        has_lost = race_note_part(n1, peer_of(n1, n3), &part, true) != NULL || has_lost;
+        pass(n1, 100);
+    }
+    return has_lost;
+}
+
+GUARD(source_that_trickles_wins_no_race_and_keeps_no_trust)
+{
+    const uint64_t first_ms = (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
+
+    for (int was_fast = 0; is_case(was_fast, 2); was_fast++) {
+        begin_pull(3);
+        pass(n1, first_ms);
+        assert_int_equal(race(was_fast ? 1000 : 1), was_fast);
+        assert_int_equal(race_trust_ms(n1, peer_of(n1, n2)) > first_ms, was_fast);
+        race(1);
+        assert_false(race(1));
+        assert_int_equal(race_trust_ms(n1, peer_of(n1, n2)), first_ms);
     }
 }
 
@@ -251,6 +287,7 @@ int main(void)
         GUARD_TEST(parts_of_other_answers_do_not_count),
         GUARD_TEST(answer_goes_on_only_behind_parts_that_were_taken),
         GUARD_TEST(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing),
+        GUARD_TEST(source_that_trickles_wins_no_race_and_keeps_no_trust),
         GUARD_TEST(only_new_data_prolongs_a_pull),
         GUARD_TEST(one_pull_brings_a_bounded_range_of_records),
         GUARD_TEST(messages_that_take_long_share_one_limit),

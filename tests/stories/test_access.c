@@ -8,10 +8,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <cmocka.h>
 
 #include "gossip/library/service.h"
 #include "gossip/state/state.h"
+#include "gossip/sync/forward.h"
 #include "tests/campaign/site.h"
 
 enum { NODES = 10, SITE = NODES - 1, SEEDS = 3, MEGABYTE = 1000000 };
@@ -196,6 +198,87 @@ static void forwarder_cannot_hold_events_back(struct story *story)
     }
 }
 
+static void lost_push_does_not_depose_the_forwarder(struct story *story)
+{
+    struct world *world = begin_metered(story, 0);
+    uint64_t seq = story_tells(world, SITE, "x");
+    uint32_t forwarder = forwarding_of(world)->forwarder;
+    struct story_lost lost = {SITE, node_of(world, forwarder), 1};
+
+    world_run(world, 5 * STORY_MINUTE_MS);
+    world_set_tap(world, story_lose, &lost);
+    assert_true(world_publish(world, SITE, "y", 1));
+    world_run(world, 5 * STORY_SECOND_MS);
+    assert_int_equal(lost.left, 0);
+    assert_true(all_have(world, seq + 1, NODES));
+    assert_int_equal(forwarding_of(world)->forwarder, forwarder);
+    story_end(story);
+}
+
+/* The site asks a peer again and again to pass on its old events. */
+static void writer_cannot_make_its_forwarder_repeat_events(struct story *story)
+{
+    struct world *world = begin_metered(story, 0);
+    struct gossip_node *site = core_of(world, SITE);
+    uint8_t message[2 + GOSSIP_ID_SIZE + 8] = {[1] = FITNESS_WIDE};
+    unsigned forwarder;
+    uint64_t before;
+
+    site_write(world, &(struct site_writing){8000, 8000, 0, 5 * STORY_SECOND_MS});
+    forwarder = node_of(world, site->forwarding.forwarder);
+    memcpy(message + 2, site->authors.items[site->self]->stored.id, GOSSIP_ID_SIZE);
+    put_fixed(message + 2 + GOSSIP_ID_SIZE, 1, 8);
+    world_run(world, STORY_MINUTE_MS);
+    before = story_stats(world, forwarder).bytes_sent;
+    for (unsigned i = 0; i < 40; i++) {
+        struct gossip_node *core = core_of(world, forwarder);
+        int error = GOSSIP_OK;
+
+        message[0] = i % 2 == 0 ? FORWARD_OFFER : FORWARD_PASS;
+        core->step.is_taken = false;
+        batch_start(&core->batch, &core->authors);
+        forward_receive(core, peers_find_key(&core->peers, site->identity->key),
+                        (struct reader){message, sizeof(message)}, &error);
+        assert_int_equal(error, GOSSIP_OK);
+        world_tell(world, forwarder, "turn");
+        world_run(world, STORY_SECOND_MS);
+    }
+    /* Once, the events go to eight peers. */
+    assert_in_range(story_stats(world, forwarder).bytes_sent - before, 1,
+                    2 * 8 * site_needed(5, 8000));
+    story_end(story);
+}
+
+static void idle_metered_cluster_asks_once(struct story *story)
+{
+    struct world *world = begin_metered(story, NODES);
+    const struct peer *peer = core_of(world, SITE)->peers.items[0];
+    uint64_t said_ms = peer->spread.forward.said_ms;
+
+    assert_int_equal(peer->spread.forward.fitness, FITNESS_METERED);
+    world_run(world, STORY_HOUR_MS);
+    assert_int_equal(peer->spread.forward.said_ms, said_ms);
+    story_end(story);
+}
+
+static void outage_does_not_end_forwarding(struct story *story)
+{
+    struct world *world = begin(story, 4, &megabit);
+    struct site_figures figures;
+
+    /* All that a writer asks in vain while its line is down. */
+    for (size_t i = 0; i < 3; i++) {
+        struct forward_peer *forward = &core_of(world, 3)->peers.items[i]->spread.forward;
+
+        forward->offers = 4;
+        forward->said_ms = core_of(world, 3)->now_ms;
+    }
+    world_run(world, STORY_MINUTE_MS);
+    figures = fill_half(world, &megabit, 60000);
+    assert_in_range(figures.up_percent, 95, 140);
+    story_end(story);
+}
+
 static void put_and_stop_needs_no_forwarder(struct story *story)
 {
     struct world *world = begin_metered(story, 0);
@@ -378,6 +461,10 @@ SITE_STORY(wide_writer_pushes_directly)
 SITE_STORY(option_sends_one_copy_from_the_start)
 SITE_STORY(metered_peers_are_chosen_last)
 SITE_STORY(forwarder_cannot_hold_events_back)
+SITE_STORY(lost_push_does_not_depose_the_forwarder)
+SITE_STORY(writer_cannot_make_its_forwarder_repeat_events)
+SITE_STORY(idle_metered_cluster_asks_once)
+SITE_STORY(outage_does_not_end_forwarding)
 SITE_STORY(put_and_stop_needs_no_forwarder)
 SITE_STORY(write_that_waits_for_members_is_as_fast)
 SITE_STORY(peers_that_the_forwarder_does_not_hear_get_pushes)
@@ -403,6 +490,10 @@ int main(void)
         STORY_TEST(option_sends_one_copy_from_the_start),
         STORY_TEST(metered_peers_are_chosen_last),
         STORY_TEST(forwarder_cannot_hold_events_back),
+        STORY_TEST(lost_push_does_not_depose_the_forwarder),
+        STORY_TEST(writer_cannot_make_its_forwarder_repeat_events),
+        STORY_TEST(idle_metered_cluster_asks_once),
+        STORY_TEST(outage_does_not_end_forwarding),
         STORY_TEST(put_and_stop_needs_no_forwarder),
         STORY_TEST(write_that_waits_for_members_is_as_fast),
         STORY_TEST(peers_that_the_forwarder_does_not_hear_get_pushes),
