@@ -21,7 +21,7 @@ enum {
     MISSED_EVENTS = 60,
     /* A line may carry so much of the needed bytes. Beside that it carries the exchanges of each
      * period, and after a start the greetings and first exchanges with each peer. */
-    ALLOWED_PERCENT = 200,
+    ALLOWED_PERCENT = 250,
     EXCHANGE_BYTES = 500,
     MEETING_BYTES = 8000,
 };

@@ -437,6 +437,34 @@ static void test_actions_as_text(void **state)
     }
 }
 
+/* Each has a writer behind a line, and all kinds of plans, aims and lies come up. */
+static void test_access_is_drawn(void **state)
+{
+    enum { JOINT, PRUNING, PLAIN, SINGLE_COPY, AIMED, LYING, KINDS };
+    unsigned seen[KINDS] = {0};
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        struct plan plan;
+        bool has_line = false;
+
+        plan_draw_access(&plan, seed);
+        seen[plan.is_joint ? JOINT : plan.retention.size > 0 ? PRUNING : PLAIN]++;
+        seen[SINGLE_COPY] += plan_is_single_copy(&plan, 0);
+        for (size_t i = 0; i < plan.action_count; i++) {
+            const struct action *action = &plan.actions[i];
+
+            assert_true(i == 0 || action->at_ms >= action[-1].at_ms);
+            has_line = has_line || (action->kind == ACTION_ACCESS && action->access.up > 0);
+            seen[AIMED] += action->aim == AIM_FORWARDER;
+            seen[LYING] += action->wrongs.kinds >> WRONG_FORWARDS & 1;
+        }
+        assert_true(has_line);
+        plan_clear(&plan);
+    }
+    require_all(seen, KINDS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -449,6 +477,7 @@ int main(void)
         cmocka_unit_test(test_disks_are_drawn_apart),
         cmocka_unit_test(test_what_begins_ends),
         cmocka_unit_test(test_actions_as_text),
+        cmocka_unit_test(test_access_is_drawn),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
