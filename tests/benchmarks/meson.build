@@ -1,7 +1,4 @@
 # Programs that measure. No test judges a figure.
-executable('benchmark_guards', 'benchmark_guards.c', dependencies: campaign)
-executable('benchmark_world', 'benchmark_world.c', dependencies: campaign)
-executable('benchmark_start', 'benchmark_start.c', dependencies: gossip_internal)
 benchmark_page = executable('benchmark_page', 'page.c', 'players.c', 'node.c',
   dependencies: cmd_internal)
 

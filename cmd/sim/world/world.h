@@ -336,9 +336,6 @@ void world_reboot(struct world *world, unsigned node);
 void world_kill(struct world *world, unsigned node, enum virtual_damage damage);
 void world_stop(struct world *world, unsigned node); /* Ends the process cleanly. */
 void world_start(struct world *world, unsigned node);
-void world_set_restorable(
-    struct world *world,
-    unsigned node); /* From its next start on. A loss of power and world_restore() are reboots. */
 void world_set_single_copy(struct world *world, unsigned node); /* From its next start on. */
 void world_pause(struct world *world, unsigned node);
 void world_resume(struct world *world, unsigned node);

@@ -280,11 +280,6 @@ static size_t pack_least(const struct world *world)
                : world->options.pack_least;
 }
 
-void world_set_restorable(struct world *world, unsigned number)
-{
-    world->nodes[number].is_restorable = true;
-}
-
 void world_set_single_copy(struct world *world, unsigned number)
 {
     world->nodes[number].is_single_copy = true;
@@ -328,7 +323,7 @@ static struct gossip_options bare_options(const struct world_node *node)
         .payload_max = all->payload_max,
         .fanout = all->fanout,
         .choice = all->choice,
-        .flags = (node->is_restorable || all->restorable ? GOSSIP_RESTORABLE : 0) |
+        .flags = (all->restorable ? GOSSIP_RESTORABLE : 0) |
                  (node->is_single_copy ? GOSSIP_SINGLE_COPY : 0),
         .retention = node->retention.size > 0 ? &node->retention : NULL,
     };

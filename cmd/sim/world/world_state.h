@@ -150,7 +150,6 @@ struct world_node {
     uint64_t turn_ms;        /* When it gets its next turn at the latest. */
     unsigned hurried;        /* Milliseconds in a row in which it had too much to do. */
     bool has_left;
-    bool is_restorable;
     bool is_single_copy;
     uint64_t reboots;                  /* Of its machine, */
     uint64_t reboots_told;             /* and of those, before its last start. */
