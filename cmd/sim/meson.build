@@ -43,7 +43,6 @@ script_sources = files(
   'script/node_set.c',
   'script/parameters.c',
   'script/script.c',
-  'script/script_access.c',
   'script/script_characters.c',
   'script/script_check.c',
   'script/script_config.c',

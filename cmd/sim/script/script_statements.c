@@ -7,6 +7,7 @@
 
 #include "cmd/args/rights.h"
 #include "cmd/base/allocate.h"
+#include "cmd/sim/world/access.h"
 #include "gossip/format/certificate.h"
 #include "gossip/membership.h"
 
@@ -200,6 +201,79 @@ static void read_link(struct script_reader *reader, struct statement *statement)
     } while (!reader->failed && !reader_is_at_end(reader));
     if (statement->link.reorder_ppm > 0 || statement->link.bandwidth > 0)
         statement->needs = ABILITY_QUEUES;
+}
+
+enum line_quality {
+    LINE_DOWN,
+    LINE_UP,
+    LINE_LATENCY,
+    LINE_JITTER,
+    LINE_LOSS,
+    LINE_QUEUE,
+    LINE_QUALITIES
+};
+
+#define LINE_WORDS "down, up, latency, jitter, loss or queue"
+
+static const char *const line_words[LINE_QUALITIES] = {"down",   "up",   "latency",
+                                                       "jitter", "loss", "queue"};
+
+static void read_line_quality(struct script_reader *reader, enum line_quality quality,
+                              struct virtual_access *access)
+{
+    if (quality == LINE_DOWN)
+        access->down = reader_need_bandwidth(reader);
+    else if (quality == LINE_UP)
+        access->up = reader_need_bandwidth(reader);
+    else if (quality == LINE_LATENCY)
+        access->latency_ms = (uint32_t)reader_need_time(reader, "latency", 0, LATENCY_MAX_MS);
+    else if (quality == LINE_JITTER)
+        access->jitter_ms = (uint32_t)reader_need_time(reader, "jitter", 0, LATENCY_MAX_MS);
+    else if (quality == LINE_LOSS)
+        access->loss_ppm = reader_need_percent(reader);
+    else
+        access->queue_ms = (uint32_t)reader_need_time(reader, "the queue", 1, LATENCY_MAX_MS);
+}
+
+/* Nodes are often called after their lines, as in `access wifi wifi`. */
+static bool is_of_line(const struct token *token)
+{
+    return token_is_word(token, "off") ||
+           token_find_word(token, access_names, ACCESS_PROFILES) >= 0 ||
+           token_find_word(token, line_words, LINE_QUALITIES) >= 0;
+}
+
+static void read_access(struct script_reader *reader, struct statement *statement)
+{
+    bool is_said[LINE_QUALITIES] = {false};
+    int profile;
+
+    reader->ends_nodes = is_of_line;
+    reader_need_choice(reader, statement);
+    reader->ends_nodes = NULL;
+    if (reader_take_word(reader, "off"))
+        return;
+    statement->access.queue_ms = ACCESS_QUEUE_MS;
+    profile = token_find_word(reader_peek(reader), access_names, ACCESS_PROFILES);
+    if (profile >= 0) {
+        reader_take(reader);
+        statement->access = access_profiles[profile];
+    } else if (token_find_word(reader_peek(reader), line_words, LINE_QUALITIES) < 0) {
+        reader_refuse(reader, reader_peek(reader),
+                      "another node, off, a profile (lte, wifi, satellite, 2g, bufferbloat, "
+                      "asymmetric or awful), or " LINE_WORDS);
+    }
+    while (!reader->failed && !reader_is_at_end(reader)) {
+        const struct token *token = reader_take(reader);
+        int word = token_find_word(token, line_words, LINE_QUALITIES);
+
+        if (word < 0 || is_said[word]) {
+            reader_refuse(reader, token, LINE_WORDS ", each once");
+            return;
+        }
+        is_said[word] = true;
+        read_line_quality(reader, (enum line_quality)word, &statement->access);
+    }
 }
 
 static void read_cut(struct script_reader *reader, struct statement *statement)
@@ -648,7 +722,7 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_REBOOT] = {"reboot", reader_need_choice, PROCESS_FAULT | TRAIT_PATIENT,
                           ABILITY_HOSTS, .fits = UP, .leaves = PROCESS_UP},
     [STATEMENT_NAT] = {"nat", read_nat, TRAIT_EARLY, ABILITY_HOSTS},
-    [STATEMENT_ACCESS] = {"access", reader_read_access, CLOCK_FAULT, ABILITY_HOSTS},
+    [STATEMENT_ACCESS] = {"access", read_access, CLOCK_FAULT, ABILITY_HOSTS},
     [STATEMENT_MOVE] = {"move", reader_need_choice, .needs = ABILITY_HOSTS},
     [STATEMENT_NAME] = {"name", read_name, TRAIT_EARLY, ABILITY_HOSTS},
     [STATEMENT_INVITE] = {"invite", read_invite, TRAIT_ORDER | TRAIT_PROCESSES | TRAIT_ERRAND,
