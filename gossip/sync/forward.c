@@ -14,8 +14,9 @@ enum {
     MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8,
     TICK_MS = 1000,
     STRIKES_MAX = 2,
-    /* On a line below 256 kbit/s, what was sent to all peers before fills it for many ticks. So the
-     * writer has this many times the patience there. */
+    /* What was sent to all peers fills a line for many ticks after it is found narrow, and a line
+     * below 256 kbit/s is soon full again. So the writer has this many times the patience then. */
+    DRAIN_MS = 20000,
     SLOW_RATE = 32000,
     SLOW_FACTOR = 4,
     SOUGHT_MS = 15000,
@@ -283,9 +284,16 @@ static void hand_on(struct gossip_node *node)
     }
 }
 
+static bool is_very_slow(const struct gossip_node *node)
+{
+    return node->uplink.is_narrow && node->uplink.capacity < SLOW_RATE;
+}
+
 static unsigned patience_factor(const struct gossip_node *node)
 {
-    return node->uplink.is_narrow && node->uplink.capacity < SLOW_RATE ? SLOW_FACTOR : 1;
+    bool drains = node->uplink.is_narrow && node->now_ms - node->uplink.found_ms < DRAIN_MS;
+
+    return drains || is_very_slow(node) ? SLOW_FACTOR : 1;
 }
 
 static void replace(struct gossip_node *node)
@@ -293,7 +301,7 @@ static void replace(struct gossip_node *node)
     struct forwarding *forwarding = &node->forwarding;
     struct peer *peer = node->peers.items[forwarding->forwarder];
     uint64_t failures = ++forwarding->failures;
-    uint64_t allowed = (uint64_t)FAILURES_MAX * patience_factor(node);
+    uint64_t allowed = (uint64_t)FAILURES_MAX * (is_very_slow(node) ? SLOW_FACTOR : 1);
 
     peer->spread.forward.failed_ms = node->now_ms;
     if (failures >= allowed && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
@@ -345,7 +353,7 @@ uint32_t forward_take(struct gossip_node *node, uint32_t author, uint64_t first,
 
 bool forward_is_sought(const struct gossip_node *node)
 {
-    if (patience_factor(node) == 1 || node->forwarding.forwarder != NO_PEER ||
+    if (!is_very_slow(node) || node->forwarding.forwarder != NO_PEER ||
         node->now_ms - node->uplink.found_ms >= SOUGHT_MS)
         return false;
     return !node->receipts.is_hurried && find_best(node, may_answer) != NO_PEER;

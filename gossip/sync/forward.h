@@ -13,8 +13,8 @@
  * has got what the forwarder had a second ago. The monitor then begins an exchange with each peer
  * that may still lack those events, so the forwarder cannot leave single nodes out. Two bad answers
  * in a row, or none, replace the forwarder. A forwarder that lags is excused while it takes bytes
- * as fast as our line carries them, and has not yet taken enough. On a very slow line the writer
- * has more patience.
+ * as fast as our line carries them, and has not yet taken enough. The writer has more patience
+ * while its queue drains, and on a very slow line.
  *
  * Withholding. An exchange often shows a peer events that are still on their way to it. If it
  * pulled them from the writer, the line would carry them again. So while events are under way, the
