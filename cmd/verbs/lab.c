@@ -823,7 +823,7 @@ const struct command command_lab = {
         "list: name, title. up, status: one object a line for each node: node, state, code, "
         "address, dir, pid, events, part, cut_to, clock. A statement: time_ms, line, text, "
         "chosen; get also key, values, context. expect, wait: passed, line, check, time_ms, "
-        "took_ms, reached, witness, without. report: file",
+        "took_ms, reached, witness, without, note. report: file",
     .notes =
         "`gossip help experiments` shows the language. Put statements with | -> * or \" in '...',\n"
         "because these are also the shell's. docs/reference/lab.md explains expectations and "
