@@ -450,6 +450,12 @@ static const char *remedy_for(const json_error_t *error)
         return "put double quotes around text, and remove comments";
     if (strstr(error->text, "near '}'") || strstr(error->text, "near ']'"))
         return "remove a last comma, or add what is missing";
+    if (strstr(error->text, "string or '}' expected"))
+        return "put double quotes around the name";
+    if (strstr(error->text, "expected near '\"") && !strstr(error->text, "':' expected"))
+        return "put a comma before it";
+    if (strstr(error->text, "invalid escape"))
+        return "write a backslash twice";
     return "correct it there";
 }
 

@@ -39,9 +39,10 @@ static void note_looks(struct load_csv *csv, const char *line)
     if (strchr("#\r\n", line[strspn(line, " \t")]) || strncmp(line, "sep=", 4) == 0 ||
         strncmp(line, "//", 2) == 0 || strncmp(line, "```", 3) == 0)
         return;
-    if (is_first && (*line == '{' || (*line == '[' && strchr("{\r\n", line[1]))))
+    if (is_first && (*line == '{' || (*line == '[' && strchr("{[\"\r\n", line[1]))))
         csv->looks = LOOKS_LIKE_JSON;
-    else if (is_first && load_env_is_setting(line))
+    else if ((is_first || (csv->looks == LOOKS_LIKE_TABLE && csv->guess.line == 0)) &&
+             load_env_is_setting(line))
         csv->looks = LOOKS_LIKE_ENV;
     else if (is_first || csv->looks == LOOKS_LIKE_YAML)
         csv->looks = is_like_yaml(line, is_first) ? LOOKS_LIKE_YAML : LOOKS_LIKE_TABLE;
@@ -120,7 +121,8 @@ static void note_guess(struct load_csv *csv, const size_t found[LOAD_COLUMNS])
     *guess = (struct load_guess){.line = csv->input->number,
                                  .cells = csv->width,
                                  .has_one = has_one,
-                                 .missing = found[LOAD_KEY] > 0 ? LOAD_VALUE : LOAD_KEY};
+                                 .missing = found[LOAD_KEY] > 0 ? LOAD_VALUE : LOAD_KEY,
+                                 .may_be_env = *name == '#' || load_env_is_setting(name)};
     for (size_t i = 0; i < csv->width; i++, name += strlen(name) + 1)
         load_list_name(guess->names, name);
 }
@@ -257,10 +259,12 @@ static bool refuse_other_format(struct load_csv *csv)
             csv->input, "this is no table, but looks like lines of NAME=value; give --format env%s",
             load_input_instead(csv->input));
     else if (csv->looks == LOOKS_LIKE_JSON)
-        load_input_refuse(csv->input, "this looks like JSON; %s",
-                          csv->input->source->has_no_header
-                              ? "leave out --no-header"
-                              : "it can have no comments, so remove the lines around it");
+        load_input_refuse(
+            csv->input, "this looks like JSON; %s",
+            csv->input->source->has_no_header
+                ? "leave out --no-header"
+                : "it must be objects or an array of objects, with no comments; remove the lines "
+                  "around it, or write rows such as {\"key\":\"k\",\"value\":\"v\"}");
     else if (csv->looks == LOOKS_LIKE_YAML)
         load_input_refuse(csv->input,
                           "this looks like YAML, which load does not read; turn it into JSON with "
@@ -275,7 +279,7 @@ static bool refuse_without_header(struct load_csv *csv)
     const char *const *names = input->source->names;
 
     input->number = 1;
-    if (!guess->has_one)
+    if (!guess->has_one || guess->may_be_env)
         refuse_other_format(csv);
     if (input->fault[0] || guess->line == 0)
         return load_input_refuse(

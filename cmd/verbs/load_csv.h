@@ -18,8 +18,9 @@ struct load_shape {
 struct load_guess {
     uint64_t line; /* 0: there is none. */
     size_t cells;
-    bool has_one;   /* It names one of the two columns, */
-    size_t missing; /* and not this one. */
+    bool has_one;    /* It names one of the two columns, */
+    size_t missing;  /* and not this one. */
+    bool may_be_env; /* It may be a comment or a setting instead. */
     char names[LOAD_LIST_SIZE];
 };
 

@@ -1,9 +1,14 @@
 #include "cmd/verbs/load_env.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
 #include "gossip/base/typed.h"
+
+#define OR_QUOTE "or put single quotes around the value to keep it as it is"
+#define ENDS_WITH_BACKSLASH                                                                        \
+    "a line of the value ends with a backslash; join it with the next line, " OR_QUOTE
 
 static const char *pass_blanks(const char *at)
 {
@@ -26,9 +31,10 @@ static const char *find_name(const char *line, const char **ret_name, size_t *re
     if (size == strlen("export") && strncmp(name, "export", size) == 0 &&
         *pass_blanks(name + size) != '=')
         name = pass_blanks(name + size);
-    size = strcspn(name, "= \t\r\n\"',;+");
+    size = strcspn(name, "= \t\r\n\"',;+?");
     sign = pass_blanks(name + size);
-    if (size == 0 || *sign != '=')
+    /* Other languages have // for comments, and := for settings. */
+    if (size == 0 || *sign != '=' || strncmp(name, "//", 2) == 0 || name[size - 1] == ':')
         return NULL;
     *ret_name = name;
     *ret_size = size;
@@ -49,22 +55,46 @@ static bool read_line(struct load_env *env)
     return load_input_add_line(env->input, &env->line);
 }
 
-/* As in a shell, # begins a comment only after a blank, so a colour or a URL stays whole. */
-static void read_bare(struct load_env *env, const char *start)
+/* Whether a shell would read more than the value: a second setting, or the end of a command. */
+static bool has_more_for_shell(const char *value, size_t size)
+{
+    const char *blank = strpbrk(value, " \t");
+
+    return value[size - 1] == ';' || (blank && load_env_is_setting(blank));
+}
+
+/* As in a shell, # begins a comment only after a blank, so a colour or a URL stays whole. Refuses
+ * a value that may end elsewhere for the program that the file was written for. */
+static bool read_bare(struct load_env *env, const char *start, bool is_exported)
 {
     const char *end = start;
+    const char *at = start;
+    bool is_quoted = false;
 
-    for (const char *at = start; !strchr("\r\n", *at); at++) {
-        if (*at == '#' && strchr(" \t", at[-1]))
-            break;
+    for (; !strchr("\r\n", *at) && (*at != '#' || !strchr(" \t", at[-1])); at++) {
+        is_quoted ^= *at == '"';
         end = strchr(" \t", *at) ? end : at + 1;
     }
+    if (end == start)
+        return true;
     text_add_bytes(&env->value, start, (size_t)(end - start));
+    if (end[-1] == '\\' && *at != '#')
+        return load_input_refuse(env->input, ENDS_WITH_BACKSLASH);
+    if (is_quoted && *at == '#')
+        return load_input_refuse(env->input, "it is not clear whether # begins a comment; put "
+                                             "single quotes around the whole value");
+    if (*start == '`' && !strchr(room_text(&env->value) + 1, '`'))
+        return load_input_refuse(env->input, "a backtick is no quote here; put single quotes "
+                                             "around the whole value");
+    return !is_exported || !has_more_for_shell(room_text(&env->value), env->value.size) ||
+           load_input_refuse(env->input, "a shell would end the value earlier; give each setting "
+                                         "a line of its own without a semicolon, " OR_QUOTE);
 }
 
 static bool read_quoted(struct load_env *env, const char *at)
 {
     char quote = *at++;
+    uint64_t line = env->input->number;
 
     while (*at != quote) {
         bool is_escape = quote == '"' && *at == '\\' && at[1];
@@ -75,13 +105,22 @@ static bool read_quoted(struct load_env *env, const char *at)
                 return load_input_refuse(env->input,
                                          "the quote that begins the value is not closed; close it");
             at = env->line.data;
+            line++;
             continue;
         }
+        if (is_escape && strchr("\r\n", at[1]))
+            return load_input_refuse(env->input, ENDS_WITH_BACKSLASH);
         if (is_escape && at[1] == 'n' && env->escape == 0)
             env->escape = env->input->number;
         at += is_escape && strchr("\"\\$`", at[1]);
         text_add_char(&env->value, *at++);
     }
+    if (line > env->input->number && !is_at_end(at + 1))
+        return load_input_refuse(env->input,
+                                 "the value goes on up to a quote in line %" PRIu64
+                                 ", and text follows that; close the value where it ends, and "
+                                 "in double quotes write \\\" for a quote and \\\\ for a backslash",
+                                 line);
     return is_at_end(at + 1) ||
            load_input_refuse(env->input,
                              "text follows the quote that ends the value; put double quotes around "
@@ -100,9 +139,8 @@ static bool read_setting(struct load_env *env, const char *line, struct json_val
     row->key = room_copy(name, size);
     env->value.size = 0;
     value = pass_blanks(value);
-    if (*value != '"' && *value != '\'')
-        read_bare(env, value);
-    else if (!read_quoted(env, value))
+    if (*value == '"' || *value == '\'' ? !read_quoted(env, value)
+                                        : !read_bare(env, value, name != pass_blanks(line)))
         return false;
     row->items = room_new(sizeof(*row->items));
     row->items[row->count++] =

@@ -64,6 +64,8 @@ static void choose_format(struct load_file *file)
     file->json.is_flat = source->format == FORMAT_OBJECT;
     if (file->format != FORMAT_JSON && file->json.is_flat)
         load_input_refuse(input, "this is no object of JSON in UTF-8; leave out --format");
+    if (file->format == FORMAT_ENV && load_json_begins(input))
+        load_input_refuse(input, "this looks like JSON; leave out --format");
     if (file->format != FORMAT_JSON && source->encoding >= ENCODING_BASE64)
         load_input_refuse(input, "this is no JSON; leave out --encoding");
 }
@@ -162,7 +164,7 @@ void load_file_warn(const struct load_file *file, const char *name)
                  name, file->json.keyless_line, file->json.keyless,
                  file->json.keyless == 1 ? "" : "s", load_input_instead(&file->input));
     if (load_json_left_base64(&file->json))
-        complain("load: all keys in %s look like base64, but only the values are decoded; for keys "
+        complain("load: all keys in %s look like base64, but they are not decoded; for keys "
                  "of etcd, give --encoding base64-all; `gossip undo` takes a load back",
                  name);
     if (file->json.of_consul > 0)

@@ -72,6 +72,15 @@ static bool is_word(const char *text)
            !text[strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] || !text[strspn(text, "0123456789")];
 }
 
+/* Whether base64 that gives no text is more likely a word, a name such as eth0, a path or a hash.
+ * Binary data seldom gives letters of one case alone. */
+static bool is_plain(const char *text)
+{
+    return (strlen(text) <= WORD_MAX && is_word(text)) || !text[strspn(text, "0123456789ABCDEF")] ||
+           (!text[strspn(text, "0123456789abcdefghijklmnopqrstuvwxyz/")] &&
+            text[strspn(text, "/")]);
+}
+
 static void note_likeness(struct load_likeness *likeness, const struct json_value *value)
 {
     const char *written = (const char *)value->data;
@@ -83,8 +92,7 @@ static void note_likeness(struct load_likeness *likeness, const struct json_valu
     if (decode(&copy, true))
         likeness->has_text = likeness->has_text || !is_word(written);
     else
-        likeness->has_other =
-            !decode(&copy, false) || (value->size <= WORD_MAX && is_word(written));
+        likeness->has_other = !decode(&copy, false) || is_plain(written);
     likeness->has_padding = likeness->has_padding || strchr(written, '=');
     free(copy.data);
 }
@@ -97,7 +105,10 @@ static bool is_like_base64(const struct load_json *json, size_t column)
 /* Advice for a first object that has no row, since it may be one of settings. */
 static bool refuse_or_flat(struct load_json *json, const char *fault)
 {
-    if (json->objects > 1 || json->place == IN_KVS)
+    const bool *is_like = json->object.seen.is_like;
+
+    if (json->objects > 1 || json->place == IN_KVS ||
+        (json->place == IN_ARRAY && is_like[LOAD_KEY] && is_like[LOAD_VALUE]))
         return load_input_refuse(json->input, "%s", fault);
     return load_input_refuse(json->input, "%s" LOAD_OR_FLAT "%s%s", fault,
                              load_input_instead(json->input),
@@ -215,8 +226,8 @@ static bool read_pair(struct load_json *json, const struct json_members *object,
                                  "the key is no string and no whole number; write it as a string");
     if (value.kind == KIND_NULL)
         return load_input_refuse(
-            json->input,
-            "the value is null; write \"\" for an empty one, or \"values\":[] to delete the key");
+            json->input, "the value is null; write \"\" for an empty one, or %s",
+            source->has_names ? "remove the row" : "\"values\":[] to delete the key");
     json->has_etcd_key = json->has_etcd_key || is_of_etcd;
     json->has_etcd_value = json->has_etcd_value || value.name;
     /* A pipe is written as it comes, so load_json_doubt() would be too late. */
@@ -407,6 +418,8 @@ static bool read_setting(struct load_json *json, struct json_member member, stru
     if (member.kind == KIND_NULL)
         return load_input_refuse(json->input,
                                  "the value is null; write \"\" for an empty one, or remove it");
+    note_likeness(&json->likeness[LOAD_KEY], &key);
+    note_likeness(&json->likeness[LOAD_VALUE], row->items);
     if (source->encoding >= ENCODING_BASE64 && member.kind == KIND_STRING)
         is_read = is_read && decode(row->items, false);
     return (is_read && strlen(row->key) == key.size) || load_input_refuse(json->input, NOT_BASE64);
@@ -517,14 +530,18 @@ const char *load_json_doubt(const struct load_json *json)
         return NULL;
     if (has_odd_keys && (likeness[LOAD_KEY].has_padding || likeness[LOAD_VALUE].has_padding))
         return "all keys and values look like base64; give --encoding base64-all to decode both, "
-               "as "
-               "for etcd, or --encoding text";
+               "as for etcd, or --encoding text";
     return likeness[LOAD_VALUE].has_padding ? "all values look like base64; " SAY_ENCODING : NULL;
 }
 
 bool load_json_left_base64(const struct load_json *json)
 {
-    return json->input->source->encoding == ENCODING_BASE64 && is_like_base64(json, LOAD_KEY);
+    const struct load_source *source = json->input->source;
+
+    return is_like_base64(json, LOAD_KEY) &&
+           (source->encoding == ENCODING_BASE64 ||
+            (source->encoding == ENCODING_UNSAID && !json->likeness[LOAD_VALUE].has_other &&
+             !load_json_doubt(json)));
 }
 
 void load_json_clear(struct load_json *json)

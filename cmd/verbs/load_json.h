@@ -48,7 +48,7 @@ bool load_json_next(struct load_json *json, struct json_values *row);
 /* After the last row: what makes the rows doubtful as a whole, or NULL. */
 const char *load_json_doubt(const struct load_json *json);
 
-/* After the last row: whether only the values were decoded, though all keys look like base64. */
+/* After the last row: whether all keys look like base64, were not decoded, and no doubt says so. */
 bool load_json_left_base64(const struct load_json *json);
 
 void load_json_clear(struct load_json *json);

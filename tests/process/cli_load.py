@@ -11,6 +11,7 @@ import itertools
 import json
 import random
 import re
+import shutil
 import subprocess
 import sys
 import unittest
@@ -94,7 +95,13 @@ class LoadTest(CommandFixture):
                 (b'{"a":1}\n{"b":2}\n', "", flat, {"a": b"1", "b": b"2"}),
                 (b"# It's a comment.\n" * 30 + b"export A=1,2\n", "", "--format env", {"A": b"1,2"}),
                 (b"A=1\n", "--no-header", "--format env", {"A": b"1"}), (b"a;1\nb;2\n", "", "--no-header", {"a": b"1", "b": b"2"}),
-                (b"id,n,price\na,1,2\n", "", columns, {"a": b"2"}),
+                (b"id,n,price\na,1,2\n", "", columns, {"a": b"2"}), (b"key,price\na,2\n", "", "--value-column price", {"a": b"2"}),
+                (b"a,1\n", columns, "--no-header", {"a": b"1"}), (b"A=1\n", columns, "--format env", {"A": b"1"}),
+                (b"# Lines have a key, value\nA=1\n", "", "--format env", {"A": b"1"}),
+                (b"SORT=name,value\n", "", "--format env", {"SORT": b"name,value"}),
+                ({row["key"]: row["value"] for row in consul}, "", "--encoding base64", texts | binary),
+                ({row["key"]: row["value"] for row in etcd}, "", "--encoding base64-all", texts),
+                ({"a": "Mi41MA=="}, "", "--encoding text", {"a": b"Mi41MA=="}),
                 (b"Prices, new\nid;price\na;2\n", "--key-column di --value-column price", "--key-column id", {"a": b"2"})):
             data = data if isinstance(data, bytes) else json.dumps(data).encode()
             result = self.load(data, *given.split())
@@ -104,9 +111,69 @@ class LoadTest(CommandFixture):
             self.loads(data, expected, *(columns if advice == "--key-column id" else advice).split())
         self.warned(self.load(json.dumps(etcd).encode(), "--encoding", "base64", "--check"), "all keys", "base64-all")
         self.assertEqual(self.loads(json.dumps(consul).encode(), texts | binary, "--encoding", "base64").err, "")
-        for values in ("true", "8080", "dGVzdA=="), ("", b64(bytes(range(200, 232)))):
+        plain = "eth0", "a1b2c3d4", "/var/log", "9f86d081" * 8, "9F86D081" * 4
+        for values in ("true", "8080", "dGVzdA=="), ("", b64(bytes(range(200, 232)))), *(("dGVzdA==", text) for text in plain):
             self.loads(json.dumps([{"key": f"k{i}", "value": value} for i, value in enumerate(values)]).encode(),
                        {f"k{i}": value.encode() for i, value in enumerate(values)})
+
+    def test_keys_that_stay_in_base64_get_a_warning(self):
+        self.begin()
+        for key, value in ("/app/port", b"123456"), ("/logo", b"\xff\xfe\x01\x02"):
+            data = json.dumps([{"key": b64(key.encode()), "value": b64(value)}]).encode()
+            self.warned(self.loads(data, {b64(key.encode()): b64(value).encode()}), "--encoding base64-all")
+            self.assertEqual(self.loads(data, {key: value}, "--encoding", "base64-all").err, "")
+        self.assertEqual(self.loads(b'{"L2FwcC9wb3J0":"a b"}', {"L2FwcC9wb3J0": b"a b"}).err, "")
+        self.warned(gossip("load", "--dir", self.directory, "-", stdin=b'{"L2E=":"MQ=="}'), "--encoding base64-all")
+
+    def test_advice_to_leave_out_an_option_works(self):
+        self.begin()
+        for data, given, header, kept in (
+                (b"key,value\na,1\n", "--format object", b"", ""), (b'{"a":1}', "--format env", b"", ""),
+                (b"key,value\na,1\n", "--encoding base64", b"", ""), (b"a=1\n", "--encoding base64-all", b"", "--format env"),
+                (b'{"a":1}', "--no-header", b"", ""), (b"a;1;x,y\n", "--no-header", b"key;value;note\n", ""),
+                (b"a,1,x\n", "--no-header", b"key,value,note\n", "")):
+            self.check(self.load(data, *given.split(), *kept.split()), NO, b"", "leave out " + given.split()[0])
+            self.loads(header + data, {"a": b"1"}, *kept.split())
+
+    def test_advice_to_raise_the_limit_works(self):
+        node = self.begin()
+        values = {"a": b"x" * 65537, "b": b"y" * 1000000}
+        data = json.dumps({"header": {}, "kvs": etcd_rows((key.encode(), value) for key, value in values.items())}).encode()
+        self.check(self.load(data), NO, b"", ['key "b"', "--payload-max", "2 rows"])
+        node.end()
+        self.start(self.directory, "--alone-after", "1ms", "--payload-max", "1MB")
+        self.loads(data, values)
+
+    def follow_command(self, data, advice, command, expected):
+        if not shutil.which(command[0]):
+            self.skipTest(f"{command[0]} is not installed")
+        self.begin()
+        self.check(self.load(data), NO, b"", advice)
+        self.loads(subprocess.check_output([*command, self.path("in")]), expected, pipe=True)
+
+    def test_advice_to_use_jq_works(self):
+        self.follow_command(b'{"total":2,"rows":[{"key":"a","value":"1"},{"key":"b","value":"2"}]}', "`jq .NAME`",
+                            ["jq", ".rows"], {"a": b"1", "b": b"2"})
+
+    def test_advice_to_use_yq_works(self):
+        is_of_go = shutil.which("yq") and b"mikefarah" in subprocess.check_output(["yq", "--version"])
+        self.follow_command(b"# Shop\nhost: h\nport: 80\n", "`yq . FILE`", ["yq", *["-o", "json"] * bool(is_of_go), "."],
+                            {"host": b"h", "port": b"80"})
+
+    def test_advice_fits_the_file(self):
+        self.begin()
+        consul = b'[{"Key":"app/","Value":null}]'
+        for data, options, words, wrong in (
+                (consul, "", "--key-column", "--format"),
+                (consul, "--key-column Key --value-column Value", "remove the row", '"values"'),
+                (b"set -a\nA=1\n", "", "--format env", "CSV"), (b"Unit=kg\nname,value\na,1\n", "", "--key-column", "--format"),
+                (b'[["a","1"]]', "", "array of objects", "CSV"), (b'[\n"a"\n]', "", "array of objects", "CSV"),
+                (b"{a:1}", "", "double quotes", "correct it"), (b"{'a':1}", "", "double quotes", "correct it"),
+                (b'{"a":"C:\\dir"}', "", "backslash", "correct it"), (b'{"a":1 "b":2}', "", "comma", "correct it"),
+                (b'{"a":\x1b}', "", "bad JSON", "\x1b")):
+            result = self.load(data, *options.split())
+            self.check(result, NO, b"", words)
+            self.assertNotIn(wrong, result.err)
 
     def test_a_table_of_three_columns_needs_a_header(self):
         self.begin()
@@ -147,6 +214,19 @@ class LoadTest(CommandFixture):
             self.warned(result, "line 9: nothing is expanded")
         for bad, words in (b"B", "no setting"), (b'B="x\nC=1', "not closed"), (b'B="x"y', "text follows"), (b"B=\xe4", "UTF-8"):
             self.check(self.load(b"A=1\n" + bad, "--format", "env"), NO, b"", ["line 2:", words, "nothing was written"])
+
+    def test_settings_that_programs_read_differently_are_refused(self):
+        self.begin()
+        for bad, words in ((b"B=-Xmx1g \\\n  -Dport=80", "backslash"), (b'B="-Xmx1g \\\n  -Dport=80"', "backslash"),
+                           (b"B=`one\nx=1`", "backtick"), (b'B={"title": "No #1"}', "comment"),
+                           (b"export B=1 C=2", "line of its own"), (b"export B=1;", "line of its own"),
+                           (b"//B=1", "no setting"), (b"B:=1", "no setting"), (b"B?=1", "no setting"),
+                           (b'B="x\nC=1\nD="y"', "in line 4"), (b'B="C:\\dir\\"\nC="y"', "in line 3")):
+            self.check(self.load(b"A=1\n" + bad + b"\n", "--format", "env"), NO, b"", ["line 2:", words, "nothing was written"])
+        values = {"A": b"C:\\dir\\", "B": b"`date`", "C": b'{"title": "No #1"}', "D": b"host=h port=80", "E": b"$(id -u)",
+                  "F": b'say "a"', "G": b"1 C=2;", "H": b"a\\\nb", "db:url": b"a=1;"}
+        self.loads(b"A='%b'\nB=%b\nC='%b'\nD=%b\nexport E=%b # x=1\nF=%b # Why\nexport G='%b'\nH='%b'\ndb:url=%b" %
+                   tuple(values.values()), values, "--format", "env")
 
     def test_blanks_around_keys(self):
         self.begin()
