@@ -385,26 +385,27 @@ static enum exit_code get_by_key(const struct directory *directory, const struct
 
 static enum exit_code get_by_invitation(const struct directory *directory,
                                         const struct files *files, const char *invitation,
+                                        struct guest *ret_guest,
                                         struct gossip_identity **ret_identity)
 {
     const struct gossip_identity *old = files->identity;
-    struct guest guest = {.verb = "renew",
-                          .directory = directory,
-                          .name = gossip_identity_name(old),
-                          .old = old,
-                          .old_signed = renew_count_signed(files->gossip, old->key),
-                          .timeout_ms = GUEST_TIMEOUT_MS};
-    enum exit_code code = invite_line_take("renew", invitation, &guest.line);
     int error = renew_check_node(files->gossip);
+    enum exit_code code;
 
+    *ret_guest = (struct guest){.verb = "renew",
+                                .directory = directory,
+                                .name = gossip_identity_name(old),
+                                .old = old,
+                                .old_signed = renew_count_signed(files->gossip, old->key),
+                                .timeout_ms = GUEST_TIMEOUT_MS};
+    code = invite_line_take("renew", invitation, &ret_guest->line);
     if (code != EXIT_OK || error < 0)
         return code != EXIT_OK ? code : complain_of_node(directory, files, error);
-    if (memcmp(guest.line.cluster, old->cluster, sizeof(guest.line.cluster)) != 0) {
+    if (memcmp(ret_guest->line.cluster, old->cluster, sizeof(ret_guest->line.cluster)) != 0) {
         complain("renew: the invitation is for another cluster; ask a member of this node's");
         return EXIT_CONFIGURATION;
     }
-    error = guest_ask(&guest, ret_identity);
-    return exit_for(error < 0 ? error : guest_save_inviter(&guest));
+    return exit_for(guest_ask(ret_guest, ret_identity));
 }
 
 static enum exit_code tell_node(const struct gossip_identity *identity, bool json)
@@ -449,6 +450,7 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
                                  const struct renew_options *options)
 {
     struct gossip_identity *identity = NULL;
+    struct guest guest;
     struct files files;
     enum exit_code code = files_open(directory, NULL, &files);
     int room;
@@ -463,12 +465,16 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
         return code;
     }
     code = options->invitation
-               ? get_by_invitation(directory, &files, options->invitation, &identity)
+               ? get_by_invitation(directory, &files, options->invitation, &guest, &identity)
                : get_by_key(directory, &files, options->cluster, &identity);
     close(room);
     if (code == EXIT_OK)
         code = exit_for(guest_replace_key(
             directory, identity, "the old key is evicted, but the new one cannot be written to"));
+    /* The old key is evicted by now, so the addresses must not stand in the new key's way. */
+    if (code == EXIT_OK && options->invitation && guest_save_inviter(&guest) < 0)
+        complain("renew: the key is renewed, but the addresses of this invitation are not saved; "
+                 "if the node finds no member, name one with --join");
     if (code == EXIT_OK && evict_has_spans(files.gossip, gossip_identity_key(files.identity)))
         complain("renew: the old key has more than %d epochs; members before 0.3.0 cannot read its "
                  "eviction, so upgrade them",

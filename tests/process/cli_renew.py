@@ -220,6 +220,22 @@ class RenewTest(MembersFixture):
             self.assertEqual(len(rows), verb != "status", rows)
         self.assertEqual(self.do("a", "members", "--former").count(" replaced "), 2)
 
+    def test_addresses_cannot_be_saved(self):
+        self.add("b")
+        self.do("b", "wait", "in-step")
+        self.down("b")
+        obstacle = self.path("b/inviter.id")
+        if os.path.exists(obstacle):
+            os.remove(obstacle)
+        os.mkdir(obstacle)
+        done = self.call("b", "renew", "node", "--invitation", self.do("a", "invite"))
+        self.assertEqual(done.code, OK, done)
+        self.assertIn("are not saved", done.err)
+        os.rmdir(obstacle)
+        self.up("b")
+        self.do("b", "publish", "renewed")
+        self.all_have("a", ["renewed"])
+
     def test_copy_of_the_old_key(self):
         self.add("b")
         self.do("b", "publish", "own")
