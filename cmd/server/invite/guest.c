@@ -296,6 +296,8 @@ static int ask_for_name(struct guest *guest, struct gossip_identity **ret_identi
         return error;
     }
     error = look_up(&visit, false);
+    if (error == GOSSIP_OK && visit.looking == 0)
+        error = look_up(&visit, true);
     if (error == GOSSIP_OK)
         error = make_request(&visit);
     if (error == GOSSIP_OK)
