@@ -172,13 +172,13 @@ class RevocationsTest(MembersFixture):
     def test_root_follows_no_link_of_a_user(self):
         for name, words in [("store.db", ["backup", self.path("copy.db")]), ("cluster.key", ["evict", "x"]),
                             ("node.key", ["key"]), ("api.sock", ["status"]),
-                            ("inviter", ["node", "--listen", "127.0.0.1:0"])]:
+                            ("inviter", ["node", "--listen", "127.0.0.1:0"]), ("inviter.id", ["key"])]:
             with self.subTest(name=name):
                 directory = self.init("of-" + name)
                 link = os.path.join(directory, name)
                 if os.path.exists(link):
                     os.remove(link)
-                os.symlink(self.path("a/" + ("node.key" if name == "inviter" else name)), link)
+                os.symlink(self.path("a/" + ("node.key" if "inviter" in name else name)), link)
                 os.lchown(link, 54025, 54025)
                 self.check(self.call("of-" + name, *words), PERMISSION, err=[link, "does not follow"])
         self.assertFalse(os.path.exists(self.path("copy.db")))
