@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <resolv.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,7 @@
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,
+    WAY_PATIENCE_S = 2, /* For a name server's answer about a way to the inviter. */
     /* The structs ended here when this call was new. */
     OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
     NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
@@ -335,6 +337,26 @@ static int join_inviter(struct opening *opening, struct gossip_store *store)
     return count < 0 && !directory_has_met(store) ? count : GOSSIP_OK;
 }
 
+/* Nobody has asked for the host name in a plain invitation, so a silent name server must not hold
+ * up each start for long. The limits in _res belong to this thread. musl ignores them. */
+static int resolve_briefly(const char *text, struct gossip_address *ret_addresses)
+{
+    int seconds;
+    int attempts;
+    int count;
+
+    if ((_res.options & RES_INIT) == 0)
+        (void)res_init(); /* After a failure the look-up fails too, or takes its usual time. */
+    seconds = _res.retrans;
+    attempts = _res.retry;
+    _res.retrans = seconds < WAY_PATIENCE_S ? seconds : WAY_PATIENCE_S;
+    _res.retry = 1;
+    count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
+    _res.retrans = seconds;
+    _res.retry = attempts;
+    return count;
+}
+
 /* Finds the addresses of all ways to the inviter. One that has none today is no error. */
 static int find_ways(struct opening *opening)
 {
@@ -348,8 +370,10 @@ static int find_ways(struct opening *opening)
         int count = 0;
 
         /* A name on top is a join, and has been looked up as that. */
-        if (i > 0 || !is_name(file->ways[i]) || opening->options.join_count > 0)
+        if (!is_name(file->ways[i]))
             count = gossip_udp_resolve(file->ways[i], found, ADDRESSES_OF_NAME_MAX, NULL, 0);
+        else if (i > 0 || opening->options.join_count > 0)
+            count = resolve_briefly(file->ways[i], found);
         if (count > 0)
             opening->way_count +=
                 is_name(file->ways[i]) ? ways_drop_loopback(found, (size_t)count) : (size_t)count;

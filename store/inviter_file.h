@@ -8,7 +8,8 @@
 #include "gossip/limits.h"
 #include "store/base/node_files.h"
 
-enum { INVITER_FILE_SIZE = 1024, INVITER_WAYS_MAX = 48 };
+/* All addresses of an invitation fit. */
+enum { INVITER_FILE_SIZE = 1024, INVITER_WAYS_MAX = 128 };
 
 struct inviter_file {
     const char *ways[INVITER_WAYS_MAX]; /* HOST:PORT; they point into text. */

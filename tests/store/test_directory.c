@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <resolv.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
@@ -412,6 +413,49 @@ static void test_invited_node_tries_other_ways(void **state)
     gossip_directory_close(inviter);
 }
 
+/* A line that was cut off could name another port. */
+static void test_long_file_of_inviter_is_refused(void **state)
+{
+    (void)state;
+    shell("echo 127.0.0.1:9 >b/inviter; seq 127 >>b/inviter");
+    gossip_directory_close(opened("b", OPTIONS(.listen = ANY_PORT)));
+    shell("echo 127.0.0.1:9 >>b/inviter");
+    is_refused("b", OPTIONS(.listen = ANY_PORT), GOSSIP_ERR_DAMAGED, "more than 128 lines");
+    shell("printf '%1020s127.0.0.1:9' '' >b/inviter");
+    is_refused("b", OPTIONS(.listen = ANY_PORT), GOSSIP_ERR_DAMAGED, "more than 1024 bytes");
+}
+
+static void test_silent_name_server_is_asked_once(void **state)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof(address);
+    int server = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    unsigned questions = 0;
+    char question[512];
+
+    (void)state;
+    assert_int_equal(bind(server, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(getsockname(server, (struct sockaddr *)&address, &size), 0);
+    assert_int_equal(res_init(), 0);
+    _res.nsaddr_list[0] = address;
+    _res.nscount = 1;
+    _res.options = RES_INIT | RES_RECURSE;
+    _res.retrans = 1;
+    _res.retry = 3;
+    shell("printf '127.0.0.1:9\\noffice.invalid:9\\n' >b/inviter");
+    gossip_directory_close(opened("b", OPTIONS(.listen = ANY_PORT)));
+    assert_int_equal(_res.retry, 3);
+    assert_int_equal(res_init(), 0);
+    while (recv(server, question, sizeof(question), MSG_DONTWAIT) > 0)
+        questions++;
+    close(server);
+    if (questions == 0) {
+        print_message("this system's resolver does not take its name server from _res\n");
+        skip();
+    }
+    assert_in_range(questions, 1, 2); /* For IPv4 and for IPv6. */
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -419,6 +463,8 @@ int main(int argc, char **argv)
         IN_PLACE(test_nodes_join),
         IN_PLACE(test_invited_node_joins_its_inviter),
         IN_PLACE(test_invited_node_tries_other_ways),
+        IN_PLACE(test_long_file_of_inviter_is_refused),
+        IN_PLACE(test_silent_name_server_is_asked_once),
         IN_PLACE(test_observer_keeps_its_clock),
         IN_PLACE(test_node_and_observer_take_turns),
         IN_PLACE(test_one_user_at_a_time),
