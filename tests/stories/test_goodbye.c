@@ -231,6 +231,54 @@ static void none_follows_a_failure(struct story *story)
     story_end(story);
 }
 
+static bool count_goodbyes(void *context, unsigned from, unsigned to,
+                           const struct gossip_datagram *datagram)
+{
+    (void)to;
+    held_back.goodbyes += from == *(const unsigned *)context && datagram->size == GOODBYE_SIZE;
+    return false;
+}
+
+static void none_follows_an_eviction(struct story *story)
+{
+    struct world *world = begin(story, 3, "");
+    unsigned evicted = 1;
+
+    assert_true(world_evict_by(world, evicted, 0));
+    world_run(world, STORY_MINUTE_MS);
+    assert_non_null(world_gossip(world, evicted)->node->standing.end);
+    held_back = (struct held_back){0};
+    world_set_tap(world, count_goodbyes, &evicted);
+    world_stop(world, evicted);
+    world_run(world, STORY_SECOND_MS);
+    assert_int_equal(held_back.goodbyes, 0);
+    world_set_tap(world, NULL, NULL);
+    story_end(story);
+}
+
+static void a_yielding_copy_says_none(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+    unsigned copy;
+
+    story_tells(world, 1, "before");
+    story_meet(world);
+    world_stop(world, 1);
+    copy = world_clone(world, 1);
+    world_start(world, 1);
+    story_meet(world);
+    held_back = (struct held_back){0};
+    world_set_tap(world, count_goodbyes, &copy);
+    world_start(world, copy);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(world_end_error(world, copy), GOSSIP_ERR_CLONED);
+    assert_int_equal(held_back.goodbyes, 0);
+    assert_true(hears(world, 0, 1));
+    world_set_tap(world, NULL, NULL);
+    world_put_copies_away(world);
+    story_end(story);
+}
+
 static uint64_t count_bytes(struct world *world)
 {
     uint64_t bytes = 0;
@@ -299,6 +347,8 @@ STORY_OF_MEMORY(late_datagrams_do_not_undo_it)
 STORY_OF_MEMORY(the_last_event_may_come_after_it)
 STORY_OF_MEMORY(a_later_boot_counts_by_hearsay)
 STORY_OVER(none_follows_a_failure, WORLD_SQLITE, 4)
+STORY_OVER(none_follows_an_eviction, WORLD_MEMORY, 4)
+STORY_OVER(a_yielding_copy_says_none, WORLD_SQLITE, 4)
 STORY_OVER(probes_find_a_death, WORLD_MEMORY, getenv("GOSSIP_TEST_TABLE") ? STORY_SEEDS : 3)
 STORY_OVER(loss_raises_no_alarm, WORLD_MEMORY, 2)
 
@@ -312,6 +362,8 @@ int main(void)
         STORY_TEST(the_last_event_may_come_after_it),
         STORY_TEST(a_later_boot_counts_by_hearsay),
         STORY_TEST(none_follows_a_failure),
+        STORY_TEST(none_follows_an_eviction),
+        STORY_TEST(a_yielding_copy_says_none),
         STORY_TEST(probes_find_a_death),
         STORY_TEST(loss_raises_no_alarm),
     };
