@@ -142,7 +142,8 @@ bool congestion_end_round(struct congestion *congestion, uint64_t sent)
         cut(congestion, &round, queue_ms);
     else if (round.was_full)
         grow(congestion, &round, queue_ms);
-    return congestion->round.is_stale || queue_ms >= QUEUE_MAX_MS;
+    /* A longer delay without loss may be only a longer route. */
+    return congestion->round.is_stale || (queue_ms >= QUEUE_MAX_MS && round.lost > 0);
 }
 
 void congestion_doubt(struct congestion *congestion)

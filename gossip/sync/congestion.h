@@ -72,7 +72,7 @@ void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint
 bool congestion_is_late(const struct congestion *congestion, uint64_t age_ms);
 
 /* Call this after the boxes of an ack are noted. It may end the round. Returns whether it has, and
- * the round has met a long queue or lost much. */
+ * the round has found congestion. */
 bool congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint64_t sent,
                          uint64_t now_ms);
 bool congestion_end_round(struct congestion *congestion, uint64_t sent);
