@@ -11,15 +11,13 @@ Time = Amount | timedelta
 
 
 class Options(TypedDict, total=False):
-    """The keywords of Node(): `gossip help node` explains them. None leaves one out."""
+    """The keywords that Node() has had since 0.4.0. Programs rely on this set, so it does not grow."""
 
     config: Path | Sequence[Path] | None
     listen: str | None
     join: str | Sequence[str] | None
-    lan: bool | None
     advertise: str | None
     period: Time
-    probe_period: Time
     fanout: Amount
     payload_max: Amount
     choice: Literal["random", "round-robin", "least-recent", "most-reliable"] | None
@@ -28,7 +26,6 @@ class Options(TypedDict, total=False):
     keep: Time | Sequence[Time]
     store_max: Amount
     rate_max: Amount
-    single_copy: bool | None
     absent_after: Time
     budget: str | Sequence[str] | None
     log_format: Literal["logfmt", "json"] | None
@@ -43,3 +40,11 @@ class Options(TypedDict, total=False):
     allow_faults: bool | None
     faults: Path | None
     without: str | Sequence[str] | None
+
+
+class AllOptions(Options, total=False):
+    """All keywords of Node(): `gossip help node` explains them. None leaves one out."""
+
+    lan: bool | None
+    probe_period: Time
+    single_copy: bool | None

@@ -44,7 +44,7 @@ def test_a_wrong_option_makes_nothing(tmp_path, options):
 def test_the_typed_options_are_the_rows_of_the_node():
     table = (ROOT / "cmd/server/node/options.c").read_text().partition("node_option_table[] = {")[2]
     rows = {row.partition('"')[0].replace("-", "_"): row for row in table.split('.name = "')[1:]}
-    hints = typing.get_type_hints(gossip_node.Options)
+    hints = typing.get_type_hints(gossip_node.AllOptions)
     assert set(hints) == set(rows) - {"check"}
     for name, hint in hints.items():
         row, hint = rows[name], str(hint)
