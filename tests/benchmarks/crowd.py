@@ -1,6 +1,7 @@
 """Many real nodes of gossip or Serf on one machine, measured in the same way."""
 
 import re
+import signal
 import socket
 import statistics
 import time
@@ -20,6 +21,7 @@ class Crowd(Cluster):
 
     met = ""  # Patterns, with the member's number as their group.
     lost = ""
+    stopped = ""
 
     def listen(self, node: int) -> socket.socket:
         """A connection on which the node shows new events."""
@@ -52,8 +54,19 @@ class Crowd(Cluster):
                 seen += data
         return 1000 * (time.monotonic() - began)
 
+    def notice_seconds(self, ended: int, how: signal.Signals, pattern: str) -> float:
+        """Ends a node, and waits until all nodes before it have logged that."""
+        others = self.nodes[:ended]
+        before = [self.logged(node, pattern).count(ended) for node in others]
+        began = time.monotonic()
+        self.processes[ended].send_signal(how)
+        self.wait(f"notice {how.name}", others,
+                  lambda node: self.logged(node, pattern).count(ended) > before[node])
+        return time.monotonic() - began
+
     def figures(self, idle_seconds: int) -> list[float | None]:
-        """Seconds to form, milliseconds of an event, seconds of a death, idle bytes, and MiB."""
+        """Seconds to form, milliseconds of an event, seconds of a death, idle bytes, MiB, and
+        seconds of a stop."""
         began = time.monotonic()
         self.start()
         self.wait("meet all", self.nodes,
@@ -66,13 +79,9 @@ class Crowd(Cluster):
         before = traffic()[1]
         time.sleep(idle_seconds)
         idle = (traffic()[1] - before) / idle_seconds / len(self.nodes)
-        dead, others = self.nodes[-1], self.nodes[:-1]
-        alarms = [self.logged(node, self.lost).count(dead) for node in others]
-        began = time.monotonic()
-        self.processes[dead].kill()
-        self.wait("notice a death", others,
-                  lambda node: self.logged(node, self.lost).count(dead) > alarms[node])
-        figures: list[float | None] = [formed, event, time.monotonic() - began, idle, self.memory_mib()]
+        figures: list[float | None] = [
+            formed, event, self.notice_seconds(self.nodes[-1], signal.SIGKILL, self.lost), idle,
+            self.memory_mib(), self.notice_seconds(self.nodes[-2], signal.SIGINT, self.stopped)]
         for process in self.processes:
             process.kill()  # To stop them one after the other would take long.
         return figures
@@ -81,6 +90,8 @@ class Crowd(Cluster):
 class GossipCrowd(Crowd, Gossip):
     met = r"event=peer-alive.* node=n(\d+)"
     lost = r"event=peer-silent.* node=n(\d+)"
+    stopped = r"event=peer-stopped.* node=n(\d+)"
+    node_options: tuple[str, ...] = ()
 
     def __init__(self, programs: Path, directory: Path, count: int) -> None:
         super().__init__(programs, directory, count)
@@ -90,10 +101,11 @@ class GossipCrowd(Crowd, Gossip):
 
     def start(self) -> None:
         first = f"{LOOPBACK}:{self.ports[0]}"
-        self.spawn(*self.verb(0, "node", "--listen", first))
+        self.spawn(*self.verb(0, "node", "--listen", first, *self.node_options))
         run(*self.verb(0, "wait", "up"))
         for node in self.nodes[1:]:
-            self.spawn(*self.verb(node, "node", "--listen", f"{LOOPBACK}:0", "--join", first))
+            self.spawn(*self.verb(node, "node", "--listen", f"{LOOPBACK}:0", "--join", first,
+                                  *self.node_options))
 
     def request(self, node: int, line: str, body: str = "") -> socket.socket:
         connection = socket.socket(socket.AF_UNIX)
@@ -110,9 +122,14 @@ class GossipCrowd(Crowd, Gossip):
         self.enter_context(self.request(0, "POST /v1/events", text))
 
 
+class ProbingCrowd(GossipCrowd):
+    node_options = ("--probe-period", "2s")
+
+
 class SerfCrowd(Crowd):
     met = r"EventMemberJoin: n(\d+)"
     lost = r"EventMemberFailed: n(\d+)"
+    stopped = r"EventMemberLeave: n(\d+)"
     writer: serf.Agent
 
     def start(self) -> None:

@@ -155,6 +155,7 @@ PARTS = {
         Column("until all know of a death", "s"),
         Column("idle traffic of a node", "bytes/s"),
         Column("memory of a node", "MiB"),
+        Column("until all know of a stop", "s"),
     ]),
     "values": Part("Values", [
         Column("a put, one at a time", "events"),
@@ -499,6 +500,7 @@ MEASURES = [
     Measure("idle", GOSSIP, gossip_idle, "word of a failed node within seconds; it takes half a minute"),
     Measure("idle", "Serf", serf_idle, "signatures, storage, causal order"),
     Measure("crowd", GOSSIP, of_crowd(crowd.GossipCrowd, need_own_network)),
+    Measure("crowd", "gossip, probes of 2 s", of_crowd(crowd.ProbingCrowd, need_own_network)),
     Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), "signatures, storage, causal order"),
     Measure("values", GOSSIP, gossip_values),
     Measure("shaped", GOSSIP, gossip_shaped),
