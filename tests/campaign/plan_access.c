@@ -1,6 +1,8 @@
 /* Plans with access links: narrow lines, writers that fill them, and faults of their forwarders. */
 #include "tests/campaign/plan.h"
 
+#include <assert.h>
+
 #include "cmd/sim/world/access.h"
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
@@ -29,6 +31,7 @@ static void draw_lines(struct plan *plan, struct splitmix *lots)
 {
     bool has_all = one_in(lots, 4);
 
+    assert(plan->options.nodes > 0 && plan->wild_ms > 0);
     for (unsigned i = 0; i < plan->options.nodes_max; i++) {
         struct action action = {.kind = ACTION_ACCESS, .node = i, .access = draw_profile(lots)};
 

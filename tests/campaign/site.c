@@ -1,5 +1,6 @@
 #include "tests/campaign/site.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,6 +116,7 @@ static struct site_figures finish(struct world *world, struct loads before, uint
     struct site_figures figures = {.is_done = world_run_until(world, have_as_many, PATIENCE_MS)};
     struct loads after = loads_of(world);
 
+    assert(needed > 0);
     figures.took_ms = world_now(world) - begun_ms;
     figures.up_percent = 100 * (after.up.bytes - before.up.bytes) / needed;
     figures.down_percent = 100 * (after.down.bytes - before.down.bytes) / needed;
