@@ -70,14 +70,25 @@ enum exit_code input_read(const char *verb, const char *path, struct text *ret_d
 
 enum exit_code input_copy(const char *path, struct output *output)
 {
+    return input_copy_if(path, "", output);
+}
+
+enum exit_code input_copy_if(const char *path, const char *start, struct output *output)
+{
     char block[16384];
     int file = input_open(path);
     enum exit_code code = EXIT_OK;
     ssize_t count = -1;
 
     while (file >= 0 && code == EXIT_OK && !output->closed &&
-           (count = read_some(file, block, sizeof(block))) > 0)
+           (count = read_some(file, block, sizeof(block))) > 0) {
+        size_t compared = strnlen(start, (size_t)count);
+
         code = output_write(output, block, (size_t)count);
+        if (memcmp(block, start, compared) != 0)
+            break;
+        start += compared;
+    }
     if (count < 0)
         code = complain_of_system("cannot read", input_name(path),
                                   "check that it is a file, and who may read it");

@@ -23,6 +23,10 @@ int input_read_up_to(const char *path, size_t maximum, const char *next, struct 
 /* Writes the whole file to output. */
 enum exit_code input_copy(const char *path, struct output *output);
 
+/* The same, but it ends after the first block that shows that the file does not begin with start.
+ */
+enum exit_code input_copy_if(const char *path, const char *start, struct output *output);
+
 /* Adds a payload to ret_data, byte for byte. Fails if it is larger than any node accepts. */
 enum exit_code input_read(const char *verb, const char *path, struct text *ret_data);
 

@@ -1,8 +1,11 @@
 #include "cmd/client/files.h"
 
+#include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cmd/base/child.h"
 #include "cmd/base/input.h"
@@ -74,6 +77,49 @@ static int open_public(struct files *files)
                          &files->gossip);
 }
 
+/* The copy of a backup that a signal must not leave behind. */
+static struct {
+    int directory;
+    char name[64];
+    const char *place; /* The directory's path, if it is to go too. */
+} copy;
+
+static const int ending_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};
+
+static void remove_copy(int number)
+{
+    static const char *const ends[] = {"",      "-wal",     "-shm",    "-journal",
+                                       ".lock", ".reserve", ".marker", ".side"};
+    char name[sizeof(copy.name) + 16];
+
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        stpcpy(stpcpy(name, copy.name), ends[i]);
+        unlinkat(copy.directory, name, 0);
+    }
+    if (copy.place)
+        rmdir(copy.place);
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/* Leaves alone a signal that is ignored, or has another handler. */
+static void replace_handlers(void (*from)(int), void (*to)(int))
+{
+    for (size_t i = 0; i < sizeof(ending_signals) / sizeof(ending_signals[0]); i++) {
+        struct sigaction action;
+
+        if (sigaction(ending_signals[i], NULL, &action) == 0 && action.sa_handler == from)
+            signal(ending_signals[i], to);
+    }
+}
+
+static void remove_at_signal(const struct directory *directory, const char *file)
+{
+    copy.directory = directory->descriptor;
+    snprintf(copy.name, sizeof(copy.name), "%s", file);
+    replace_handlers(SIG_DFL, remove_copy);
+}
+
 /* A store's explanation without the path before it and the advice after it. */
 static void complain_of_copy(const char *name, const char *path, const char *explanation, int error)
 {
@@ -102,6 +148,9 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
     enum exit_code code = EXIT_CONFIGURATION;
     int error;
 
+    remove_at_signal(directory, file);
+    /* The store refuses a file with a wrong header, and says why. It needs only the start for that.
+     */
     if (log && stat(log, &status) == 0 && status.st_size > 0)
         complain("%s is the store of a node, and a part of it is in %s; make a copy with `gossip "
                  "backup`",
@@ -109,7 +158,7 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
     else if ((output.file = directory_create(directory, file)) < 0)
         code = complain_of_system("cannot create", path, "check the disk and who may write there");
     else
-        code = output_finish(&output, input_copy(backup, &output));
+        code = output_finish(&output, input_copy_if(backup, "SQLite format 3", &output));
     if (code == EXIT_OK) {
         error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_OPEN, explanation,
                                   sizeof(explanation), &files.store);
@@ -141,6 +190,7 @@ enum exit_code files_use_backup(const char *backup,
     if (code == EXIT_OK)
         code = directory_open(place, EXIT_CONFIGURATION, &directory);
     if (code == EXIT_OK) {
+        copy.place = place;
         code = files_open_copy(&directory, DIRECTORY_STORE, backup, &files);
         if (code == EXIT_OK) {
             code = use(context, &files);
@@ -148,6 +198,7 @@ enum exit_code files_use_backup(const char *backup,
         }
         directory_close(&directory);
     }
+    copy.place = NULL;
     child_remove_place(place);
     return code;
 }
@@ -178,4 +229,5 @@ void files_close(struct files *files)
         files->store->ops->close(files->store);
     gossip_identity_destroy(files->identity);
     *files = (struct files){0};
+    replace_handlers(remove_copy, SIG_DFL);
 }
