@@ -45,11 +45,21 @@ int gossip_resume(struct gossip *gossip, const char *cursor);
 #define GOSSIP_TTL_MAX_MS (UINT64_C(3650) * 86400000)
 
 /* When a put or delete is to be written. The node judges that by the events that it holds, so a
- * condition is no lock: two nodes can both succeed, and the key then has a conflict. */
+ * condition is no lock: two nodes can both succeed, and the key then has a conflict.
+ *
+ * A new or restarted node may lack values that its peers have. A conditional write then waits for
+ * them, and so do your later publications. The result is NOT_FOUND when timeout_ms is over, or,
+ * without one, when nothing has arrived for a minute. A node that no peer has answered for
+ * options.alone_after_ms judges by what it has, with GOSSIP_NOTICE_INCOMPLETE if it lacks values.
+ */
 enum gossip_condition {
     GOSSIP_ALWAYS,
     GOSSIP_IF_UNCHANGED, /* The key still has the context of the publication. */
     GOSSIP_IF_ABSENT,    /* The key has no value. Only for a put without a context. */
+    /* A condition that never holds, for a delete without a context. It asks without writing: the
+     * result STALE comes when the node judges conditions. With once, the result is that of a repeat
+     * if a put or delete of this key has used the once key, and EXISTS if another event has. */
+    GOSSIP_NEVER,
 };
 
 /* An event to be written. Leave at zero what you do not need. Everything is copied. */
@@ -78,10 +88,15 @@ struct gossip_publication {
     /* Unless 0: the result comes only when so many other members have confirmed that they saved the
      * event, as gossip_received_by() counts them. Results of later publications may overtake it. */
     uint64_t received_by;
-    uint64_t timeout_ms; /* How long it waits for them after the commit; 0: 10 s. At most a day. */
+    /* How long it waits for them after the commit; 0: 10 s. It also limits the wait of a condition
+     * for the node's values. At most a day. */
+    uint64_t timeout_ms;
     /* An enum gossip_condition. If it does not hold, nothing is written, and the result is STALE.
      * It goes with neither seen nor fails_over. A repeated once succeeds whatever the condition. */
     uint64_t condition;
+    /* Unless 0, the condition is never judged while the node lacks its values, even if it is cut
+     * off. It needs a condition. */
+    uint64_t complete;
 };
 
 /*
@@ -92,9 +107,10 @@ struct gossip_publication {
  * or a newer version), and the errors of gossip_publish_once().
  *
  * The result can have four more errors, after which there is no event. NOT_FOUND: seen or context
- * names an event that is not here yet; try again later. INDEXING: try again later. STALE: the
- * condition does not hold, or more than GOSSIP_BESIDE_MAX writes of the key are unknown to the
- * writer; read again. INVALID: the context belongs to another key.
+ * names an event that is not here yet, or the node lacks the values for a condition; try again
+ * later. INDEXING: try again later. STALE: the condition does not hold, or more than
+ * GOSSIP_BESIDE_MAX writes of the key are unknown to the writer; read again. INVALID: the context
+ * belongs to another key.
  *
  * The result UNCONFIRMED is no failure to write: the event is durable here under its dot, and still
  * spreads, but timeout_ms is over. gossip_received_by() tells how many have it. To wait again,

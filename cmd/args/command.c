@@ -265,6 +265,13 @@ bool command_line_check_directory(struct command_line *line)
     return !line->ended;
 }
 
+bool command_line_has(const struct command_line *line, const char *name)
+{
+    const struct command_option *option = command_find_option(line->command, name, strlen(name));
+
+    return line->given >> command_option_index(line->command, option) & 1;
+}
+
 bool command_line_check(struct command_line *line, int minimum, int maximum)
 {
     return command_line_check_arguments(line, minimum, maximum) &&

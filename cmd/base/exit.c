@@ -132,6 +132,15 @@ void complain(const char *format, ...)
     free(message);
 }
 
+void remark(const char *text)
+{
+    char *line = kept.line;
+
+    kept.line = NULL;
+    complain("%s", text);
+    kept.line = line;
+}
+
 void keep_secrets_from_dumps(void)
 {
     int file = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);

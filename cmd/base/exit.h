@@ -35,6 +35,9 @@ void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* From now on the complaints of this thread replace ret_line[size] instead. NULL ends that. */
 void complain_into(char *ret_line, size_t size);
 
+/* Like complain(), for a notice that is no error. complain_into() does not catch it. */
+void remark(const char *text);
+
 /* Prints the complaint if result is an enum gossip_error. Returns result. */
 struct complaint;
 int complain_of(int result, const struct complaint *complaint);

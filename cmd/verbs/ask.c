@@ -67,18 +67,25 @@ static bool wants_colour(const struct ask *ask)
 }
 
 /* Builds path and query, percent-encoded. */
-static void add_target(const struct ask *ask, struct text *target)
+static void add_target(const struct ask *ask, bool knows_limit, struct text *target)
 {
+    bool is_timed = ask->is_conditional ? ask->has_limit && (knows_limit || ask->received_by > 0)
+                                        : ask->wants_complete || ask->received_by > 0;
+    char number[24];
+
     text_add(target, ask->path);
     for (size_t i = 0; i < ASK_ARGUMENTS_MAX && ask->arguments[i].name; i++)
         client_add_argument(target, ask->arguments[i].name, ask->arguments[i].value);
     if (wants_colour(ask))
         client_add_argument(target, "colour", "1");
     if (ask->wants_complete)
-        text_print(target, "&complete=1&timeout_ms=%" PRIu32, ask->retry_ms);
+        client_add_argument(target, "complete", "1");
+    snprintf(number, sizeof(number), "%" PRIu64, ask->received_by);
     if (ask->received_by > 0)
-        text_print(target, "%creceived_by=%" PRIu64 "&timeout_ms=%" PRIu32,
-                   ask->arguments[0].name ? '&' : '?', ask->received_by, ask->retry_ms);
+        client_add_argument(target, "received_by", number);
+    snprintf(number, sizeof(number), "%" PRIu32, ask->retry_ms);
+    if (is_timed)
+        client_add_argument(target, "timeout_ms", number);
 }
 
 /* Adds a token as an argument. A long one begins the body instead. */
@@ -99,13 +106,13 @@ static void add_token(const char *name, const char *size_name, const char *token
 }
 
 /* Returns false without memory. */
-static bool send_request(const struct ask *ask, struct client *client)
+static bool send_request(const struct ask *ask, bool knows_limit, struct client *client)
 {
     struct text target = {0};
     struct text body = {0};
     bool has_memory;
 
-    add_target(ask, &target);
+    add_target(ask, knows_limit, &target);
     add_token("seen", "seen_size", ask->seen, &target, &body);
     add_token("context", "context_size", ask->context, &target, &body);
     if (body.data)
@@ -142,6 +149,7 @@ struct tries {
     uint64_t start_ms;
     unsigned hangups;
     bool has_told;
+    bool has_dropped_limit;
     bool goes_on; /* The last one did nothing, and there is time for another. */
 };
 
@@ -261,8 +269,24 @@ static bool read_wait(const struct directory *directory, struct text *ret_text)
     return strncmp(ret_text->data, "ready", 5) != 0;
 }
 
+static bool lacks_values(const struct directory *directory)
+{
+    struct client client;
+    struct http_head head;
+    bool lacks;
+
+    if (client_connect(directory, &client) != EXIT_OK)
+        return false;
+    client_send(&client, "GET", "/v1/value?key=-", false, NULL, 0);
+    lacks =
+        client_head(&client, &head) == 0 && head.status == 200 && !head.is_complete && *head.notice;
+    client_close(&client);
+    return lacks;
+}
+
 /* While there is no answer, prints what the node waits for. Prints each reason once. */
-static void tell_wait(struct client *client, const struct directory *directory)
+static void tell_wait(const struct ask *ask, struct client *client,
+                      const struct directory *directory)
 {
     size_t told_size = 0;
     char told[16] = "";
@@ -278,8 +302,11 @@ static void tell_wait(struct client *client, const struct directory *directory)
             memcpy(told, wait.data, told_size);
         }
         text_clear(&wait);
-        if (!waits)
-            return;
+        if (waits)
+            continue;
+        if (ask->is_conditional && lacks_values(directory))
+            remark("the write waits until the node has the values that its condition needs");
+        return;
     }
 }
 
@@ -292,8 +319,11 @@ static bool tries_again(const struct ask *ask, struct client *client, const stru
     char block[512];
     int count;
 
+    /* A node of 0.5.0 does not wait for its values, and refuses a limit for that wait. */
+    if (head->status == 400 && ask->is_conditional && ask->has_limit && !tries->has_dropped_limit)
+        return tries->has_dropped_limit = true;
     if (head->status != 503 || head->exit_code != EXIT_TIMED_OUT || ask->whole ||
-        passed_ms >= ask->retry_ms)
+        passed_ms + RETRY_WAIT_MS > ask->retry_ms)
         return false;
     count = client_body(client, block, sizeof(block));
     if (!tries->has_told && passed_ms >= WONDER_MS && count > 0 &&
@@ -309,7 +339,7 @@ static bool tries_again(const struct ask *ask, struct client *client, const stru
 /* A view of 0.4.0 obeys the argument without saying so, and one of 0.3.0 says that it does not. */
 static bool has_ignored_complete(const struct ask *ask, const struct http_head *head)
 {
-    return (ask->wants_complete && !head->is_complete) ||
+    return (ask->wants_complete && !ask->is_conditional && !head->is_complete) ||
            strstr(head->notice, "the argument complete is not known");
 }
 
@@ -320,7 +350,7 @@ static void tell_notice(const char notice[HTTP_NOTICE_SIZE])
 
     if (!*notice || strcmp(notice, last) == 0)
         return;
-    complain("%s", notice);
+    remark(notice);
     memcpy(last, notice, strlen(notice) + 1);
 }
 
@@ -331,12 +361,12 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
     enum exit_code code;
     int error;
 
-    if (!send_request(ask, client)) {
+    if (!send_request(ask, !tries->has_dropped_limit, client)) {
         complain("no memory to ask with; free some and try again");
         return EXIT_MEMORY;
     }
     if (ask->writes)
-        tell_wait(client, directory);
+        tell_wait(ask, client, directory);
     error = client_head(client, &head);
     if (error < 0)
         return complain_of_silence(ask, client, directory->path, error, false, tries);
@@ -486,7 +516,8 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
             client.patience_ms = ask->received_by > 0 || ask->wants_complete
                                      ? (int)ask->retry_ms + PATIENCE_MS
                                      : ask->patience_ms;
-            client.lives = ask->files ? &directory : NULL; /* Reading events can take long. */
+            /* Reading events can take long, and so can the arrival of a node's values. */
+            client.lives = ask->files || ask->is_conditional ? &directory : NULL;
             code = ask_node(ask, &client, &directory, tries);
             client_close(&client);
             break;

@@ -28,7 +28,11 @@ struct ask {
     const char *context;
     uint32_t retry_ms;    /* How long to repeat a request that the node cannot serve yet. */
     uint64_t received_by; /* For writes: wait up to retry_ms more for so many other members. */
-    bool wants_complete;  /* For reads: wait up to retry_ms until the node has its values. */
+    /* A read waits up to retry_ms until the node has its values. The condition of a write is never
+     * judged without them. */
+    bool wants_complete;
+    bool is_conditional; /* The write may wait for the node's values, */
+    bool has_limit;      /* but no longer than retry_ms. */
     bool plain;
     bool files;          /* Works on a stopped node too. */
     const char *backup;  /* Ask this file instead of the directory; or NULL. */

@@ -52,7 +52,8 @@ static bool is_plain_put(const struct batch_row *row)
 }
 
 /* An error that names an event says that it is written all the same. */
-static void take_unconfirmed(struct batcher *batcher, const char *key, const char *line)
+static void take_unconfirmed(struct batcher *batcher, const struct batcher_item *item,
+                             const char *line)
 {
     const char *member = strstr(line, DOT);
     char *dot;
@@ -62,7 +63,8 @@ static void take_unconfirmed(struct batcher *batcher, const char *key, const cha
     dot = room_copy(member + strlen(DOT), strcspn(member + strlen(DOT), "\""));
     batcher->written++;
     /* The request has failed already, so a further error changes nothing. */
-    (void)batcher->take(batcher->taker, &(struct batcher_result){.key = key, .dot = dot});
+    (void)batcher->take(batcher->taker, &(struct batcher_result){
+                                            .key = item->row.key, .tag = item->tag, .dot = dot});
     free(dot);
 }
 
@@ -70,7 +72,7 @@ static void take_unconfirmed(struct batcher *batcher, const char *key, const cha
 static enum exit_code take_line(struct batcher *batcher, const struct batcher_item *item,
                                 const char *line, enum exit_code code)
 {
-    struct batcher_result result = {.key = item->row.key, .json = line};
+    struct batcher_result result = {.key = item->row.key, .tag = item->tag, .json = line};
     struct text text = {0};
 
     if (begins(line, WRITTEN) && strchr(line, '}')) {
@@ -82,7 +84,7 @@ static enum exit_code take_line(struct batcher *batcher, const struct batcher_it
         code = batcher->take(batcher->taker, &result);
     } else if (code != EXIT_OK && json_read_error(line, strlen(line), &text)) {
         complain("%s", room_text(&text));
-        take_unconfirmed(batcher, item->row.key, line);
+        take_unconfirmed(batcher, item, line);
     } else {
         complain("cannot read the answer of the node on %s; %s", batcher->directory,
                  batcher->question.unsure);
@@ -116,6 +118,7 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
     question.size = row->size;
     question.context = row->context;
     question.received_by = received_by;
+    question.is_conditional = row->condition != GOSSIP_ALWAYS;
     question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
     ask_add(&question, "key", row->key);
     ask_add_number(&question, "ttl_ms", row->ttl_ms);
@@ -152,6 +155,7 @@ static enum exit_code request_batch(struct batcher *batcher, struct text *ret_an
     question.body = room_text(&body);
     question.size = body.size;
     question.whole = true;
+    question.is_conditional = !has_only_puts;
     ask_add_number(&question, "deletes", !has_only_puts);
     ask_add_number(&question, "conditions", !has_only_puts);
     batcher->failed_tag = batcher->items[0].tag;

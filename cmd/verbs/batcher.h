@@ -35,6 +35,7 @@ struct batcher_item {
 /* The result of a row that has not failed. */
 struct batcher_result {
     const char *key;
+    uint64_t tag;
     const char *dot;  /* NULL: its condition does not hold. */
     const char *json; /* The node's answer, without a newline. NULL if it is an error that was
  printed: the event is written, but too few members have it. */

@@ -11,7 +11,7 @@
 
 /* The request and the texts that its arguments point to. */
 struct request {
-    struct ask ask;
+    struct ask question;
     struct text since;
     struct text authors;
     enum export_format format;
@@ -21,11 +21,11 @@ struct request {
 /* The request's arguments have the names of the options. */
 static void add_argument(struct command_line *line, struct request *request, const char *value)
 {
-    for (size_t i = 0; request->ask.arguments[i].name; i++)
-        if (request->ask.arguments[i].name == line->option->name)
+    for (size_t i = 0; request->question.arguments[i].name; i++)
+        if (request->question.arguments[i].name == line->option->name)
             command_line_refuse(line, "--%s stands there twice", line->option->name);
     if (!line->ended)
-        ask_add(&request->ask, line->option->name, value);
+        ask_add(&request->question, line->option->name, value);
 }
 
 static void pass_on(struct command_line *line, void *request)
@@ -65,25 +65,27 @@ static void read_author(struct command_line *line, void *field)
 
 static enum exit_code run_log(struct command_line *line)
 {
-    struct request request = {.ask = {.method = "GET", .path = "/v1/log", .files = true}};
+    struct request request = {
+        .question = {.method = "GET", .path = "/v1/log", .files = true, .retry_ms = ASK_RETRY_MS}};
     enum exit_code code;
 
     command_line_read(line, &request);
     export_check(line, request.format);
     if (!line->ended && request.is_short && request.format != EXPORT_NONE)
         command_line_refuse(line, "an export needs whole clocks: leave out --short");
-    ask_add(&request.ask, "short", request.is_short ? "1" : NULL);
+    ask_add(&request.question, "short", request.is_short ? "1" : NULL);
     if (command_line_check(line, 0, 0)) {
         if (request.authors.size > 0)
-            ask_add(&request.ask, "author", request.authors.data);
-        request.ask.plain = !line->json;
+            ask_add(&request.question, "author", request.authors.data);
+        request.question.plain = !line->json;
         if (request.since.failed || request.authors.failed) {
             complain("log: no memory to ask with; free some and try again");
             code = EXIT_MEMORY;
         } else if (request.format != EXPORT_NONE) {
-            code = export_log(&request.ask, line->directory, request.format, &(struct output){0});
+            code =
+                export_log(&request.question, line->directory, request.format, &(struct output){0});
         } else {
-            code = ask(&request.ask, line->directory);
+            code = ask(&request.question, line->directory);
         }
     } else {
         code = line->code;
@@ -165,6 +167,8 @@ static const struct command_option log_options[] = {
      OPTION_BY(export_read_option, struct request, format),
      .since = 2,
      .text = "print a table with a row for each event"},
+    ASK_COMPLETE_OPTION(struct request),
+    KEYED_TIMEOUT_OPTION(struct request, "the node lacks its values for --complete"),
     {.name = NULL},
 };
 

@@ -53,6 +53,8 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     question.seen = seen.data;
     question.plain = !writing->line->json;
     question.writes = true;
+    question.is_conditional = writing->if_match || writing->if_absent;
+    question.has_limit = command_line_has(writing->line, "timeout");
     question.unsure = writing->once ? "the key may or may not be changed: repeat the same call"
                                     : "the key may or may not be changed: look with `gossip get`";
     ask_add(&question, "key", key);
@@ -75,8 +77,11 @@ static bool check_condition(const struct writing *writing)
 {
     struct command_line *line = writing->line;
 
-    if (!writing->if_match && !writing->if_absent)
-        return true;
+    if (!writing->if_match && !writing->if_absent) {
+        if (writing->question.wants_complete)
+            command_line_refuse(line, "--complete is for a write with --if-match or --if-absent");
+        return !line->ended;
+    }
     if (writing->context || (writing->if_match && writing->if_absent))
         command_line_refuse(line, "give only one of --context, --if-match and --if-absent");
     else if (writing->seen || writing->fails_over)
@@ -164,6 +169,8 @@ static enum exit_code run_delete(struct command_line *line)
 #define WRITING_OPTIONS \
     {.name = "if-match", OPTION_TEXT(struct writing, if_match), .value = "C", .since = 5, \
      .text = "write only if the key still has the context C at this node, else exit with 5"}, \
+    {.name = "complete", OPTION_FLAG(struct writing, question.wants_complete), .since = 6, \
+     .text = "never judge the condition while the node lacks its values, even if it is cut off"}, \
     {.name = "context", OPTION_TEXT(struct writing, context), .value = "C", \
      .text = "replace only the values that `gossip get` showed with this context; @FILE reads it " \
              "from a file"}, \
@@ -175,9 +182,10 @@ static enum exit_code run_delete(struct command_line *line)
     {.name = "once", OPTION_BY(read_once, struct writing, once), .value = "ID", \
      .text = "write only if no event of this node has this ID yet: so you can repeat the call"}, \
     ASK_RECEIVED_BY_OPTION(struct writing), \
-    KEYED_TIMEOUT_OPTION(struct writing, \
-                         "events of the context or cursor are not here, the node indexes its " \
-                         "keys, or fewer than K members have it")
+    {.name = "timeout", .value = "TIME", ASK_TIMEOUT(struct writing), \
+     .text = "how long to wait while events of the context or cursor are not here, the node " \
+             "indexes its keys, or fewer than K members have it (default 10s); and while it lacks " \
+             "the values for a condition (default: as long as they keep coming)"}
 /* clang-format on */
 
 static const struct command_option put_options[] = {
@@ -234,7 +242,11 @@ const struct command command_put = {
         "A plain put replaces all values of KEY that the node holds, also one that came after you\n"
         "looked. To change a value that you have read, give its context to --if-match, and read\n"
         "again after the exit code 5. With --context both values would stay instead. A condition\n"
-        "is no lock: writes at two nodes can both succeed, and `gossip get` then shows both.\n",
+        "is no lock: writes at two nodes can both succeed, and `gossip get` then shows both.\n"
+        "\n"
+        "At a node that lacks its values, a conditional write waits for them, or exits with 4. If "
+        "no\n"
+        "peer has answered for --alone-after, the node judges by what it has, and says so.\n",
     .json = "{\"dot\":\"n1:3\"}; with --once, \"repeated\":true if it was there; with "
             "--received-by, \"received_by\":2",
     .options = put_options,
@@ -245,7 +257,8 @@ const struct command command_put = {
                 "  gossip put --dir n1 --ttl 30s here/web1 10.0.0.7\n"
                 "  context=$(gossip get --dir n1 --json cart/ann | jq -r .context)\n"
                 "  gossip put --dir n1 --if-match \"$context\" cart/ann 'book, pen'\n"
-                "  gossip put --dir n1 --if-absent seat/17 taken\n",
+                "  gossip put --dir n1 --if-absent seat/17 taken\n"
+                "  gossip put --dir n1 --if-absent --complete flag/pay off\n",
     .run = run_put,
 };
 

@@ -180,6 +180,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "expired";
     case GOSSIP_NOTICE_TTL_DAMAGED:
         return "ttl-damaged";
+    case GOSSIP_NOTICE_INCOMPLETE:
+        return "incomplete";
     case GOSSIP_NOTICE_STRANGER:
         return "stranger";
     case GOSSIP_NOTICE_REVIVED:

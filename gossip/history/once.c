@@ -35,6 +35,8 @@ static bool is_same(const struct frame *frame, const struct gossip_input *reques
 
     if (!frame_has_key(frame, terms == NULL ? "" : terms->key))
         return false;
+    if (terms != NULL && terms->never_holds)
+        return true;
     if (!payload_find(frame, &payload, &size))
         return deletes;
     return !deletes && size == request->payload_size &&

@@ -13,6 +13,7 @@
 #include "gossip/library/host.h"
 #include "gossip/library/notices.h"
 #include "gossip/library/reads/cursor.h"
+#include "gossip/library/writes/conditions.h"
 #include "gossip/library/writes/queue.h"
 #include "gossip/library/writes/ttl.h"
 #include "gossip/library/writes/unconfirmed.h"
@@ -44,10 +45,13 @@ struct gossip {
         size_t unconfirmed; /* With those that are not saved yet. */
     } shares[HOST_SHARES];
     uint64_t ticket;
+    struct conditions conditions;
     struct unconfirmed unconfirmed;
     struct results results[REQUESTER_TTL];
     enum requester requester; /* Of the publications that come now. */
     unsigned share;
+    uint64_t request;
+    bool was_incomplete; /* As in the publication whose result was popped last. */
 
     struct notices notices;
     struct notices *logged; /* A second queue of them, for a server's log; or NULL. */

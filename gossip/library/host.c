@@ -85,6 +85,17 @@ void host_serve(struct gossip *gossip, unsigned share)
 {
     gossip->requester = share > 0 ? REQUESTER_SERVER : REQUESTER_PROGRAM;
     gossip->share = share;
+    gossip->request = 0;
+}
+
+void host_begin_request(struct gossip *gossip)
+{
+    gossip->request = gossip->ticket + 1;
+}
+
+bool host_was_incomplete(const struct gossip *gossip)
+{
+    return gossip->was_incomplete;
 }
 
 void host_disown(struct gossip *gossip)

@@ -45,6 +45,14 @@ enum { HOST_SHARES = 4 };
 void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
 
+/* The following publications belong to one request of a socket. They keep their order, and do not
+ * wait while the conditions of others wait for the node's values. */
+void host_begin_request(struct gossip *gossip);
+
+/* Whether the result that was popped last comes of a condition that the node has judged while it
+ * lacked its values. */
+bool host_was_incomplete(const struct gossip *gossip);
+
 /* Sets the ways to the inviter (admin/ways.h). key is the inviter's, or NULL if it is not known. An
  * address that was a way before keeps its pace. NOMEM. */
 int ways_set(struct gossip *gossip, const uint8_t *key, const struct gossip_address *addresses,
@@ -86,8 +94,8 @@ const char *host_store_explanation(const struct gossip *gossip);
 /* Whether the present share has reached its limit of writes that wait for members' receipts. */
 bool unconfirmed_is_full(const struct gossip *gossip);
 
-/* The caller no longer waits for count publications from ticket on. Ends their wait for receipts,
- * even if they are not saved yet. */
+/* The caller no longer waits for count publications from ticket on. Ends their wait for values,
+ * and for receipts even if they are not saved yet. */
 void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
 
 /* Hands out the results that have their receipts or whose time is over; with gives_up, all. */

@@ -17,6 +17,7 @@
 #include "gossip/library/admin/member_expiry.h"
 #include "gossip/library/poison.h"
 #include "gossip/state/museum.h"
+#include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 
 enum {
@@ -53,6 +54,7 @@ static bool may_step_next(const struct gossip *gossip)
     if (queue_awaits_mending(gossip))
         return false;
     return next != NULL && gossip_node_may_publish(gossip->node) &&
+           !conditions_hold_back(gossip, next) &&
            ((next->terms != NULL && next->terms->deletes) || !room_is_awaited(gossip));
 }
 
@@ -75,6 +77,7 @@ int gossip_timeout_ms(struct gossip *gossip)
     deadline = least(deadline, room_deadline_ms(gossip));
     deadline = least(deadline, ttl_deadline_ms(gossip));
     deadline = least(deadline, unconfirmed_deadline_ms(gossip));
+    deadline = least(deadline, conditions_deadline_ms(gossip));
     if (deadline == UINT64_MAX)
         return -1;
     if (deadline <= now)
@@ -93,6 +96,7 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
 
     if (queue_can_overtake(gossip))
         queue_overtake(gossip);
+    conditions_sort(gossip);
     while (error >= 0 && inputs < GOSSIP_BATCH_INPUTS && !gossip_node_batch_is_full(gossip->node)) {
         struct gossip_datagram datagrams[RECEIVED_AT_ONCE];
         int count = 0;
@@ -109,6 +113,8 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
                 input.once = gossip->next->payload + input.payload_size;
             if (gossip->next->received_by > 0)
                 receipts_hurry(gossip->node);
+            gossip->next->was_incomplete = input.terms != NULL && input.terms->is_conditional &&
+                                           !readiness_has_values(gossip->node);
             gossip->next = gossip->next->next;
             error = gossip_node_step(gossip->node, &input);
             inputs++;

@@ -321,6 +321,8 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
     fields.ttl_ms = terms->ttl_ms;
     if (terms->expires.seq != 0)
         return write_expiry(node, terms, fields);
+    if (terms->never_holds)
+        return GOSSIP_ERR_STALE;
     error = terms->is_conditional ? seen_judge(node, terms) : GOSSIP_OK;
     if (error < 0)
         return error;
@@ -346,7 +348,7 @@ static int result_after_leaving(struct gossip_node *node, const struct gossip_in
                                                               .repeated = true});
 }
 
-int publish_event(struct gossip_node *node, const struct gossip_input *input)
+int publish_event(struct gossip_node *node, const struct gossip_input *input, bool may_judge)
 {
     uint64_t ticket = input->ticket;
     size_t size = input->payload_size;
@@ -368,6 +370,8 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         return result(node, ticket, GOSSIP_ERR_LIMIT, 0);
     if (node->standing.end != NULL)
         return result(node, ticket, GOSSIP_ERR_EVICTED, 0);
+    if (!may_judge)
+        return result(node, ticket, GOSSIP_ERR_NOT_FOUND, 0);
     error = write_request(node, input);
     if (is_refusal(error))
         return result(node, ticket, error, 0);

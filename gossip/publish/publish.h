@@ -6,7 +6,8 @@
 
 #include "gossip/state/state.h"
 
-int publish_event(struct gossip_node *node, const struct gossip_input *input);
+/* Gives a publication its result. may_judge is what readiness_may_judge() says of its terms. */
+int publish_event(struct gossip_node *node, const struct gossip_input *input, bool may_judge);
 
 /* What an own event contains. */
 struct publication_fields {

@@ -589,6 +589,31 @@ bool readiness_has_values(const struct gossip_node *node)
              (node->floor.giver == NULL || is_answering(node, node->floor.giver)));
 }
 
+uint64_t readiness_judges_from_ms(const struct gossip_node *node)
+{
+    uint64_t from_ms = node->amnesia.end_ms;
+
+    if (node->readiness.is_offline)
+        return 0;
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+        uint64_t answered_ms = least(peer->presence.heard_ms, peer->presence.silent_ms);
+
+        if (peer->stage == FILL_NEVER)
+            continue;
+        if (is_answering(node, peer))
+            return UINT64_MAX;
+        from_ms = most(from_ms, answered_ms + node->options.alone_after_ms);
+    }
+    return from_ms;
+}
+
+bool readiness_may_judge(const struct gossip_node *node, const struct publish_terms *terms)
+{
+    return terms == NULL || !terms->is_conditional || readiness_has_values(node) ||
+           (!terms->needs_values && readiness_judges_from_ms(node) <= node->now_ms);
+}
+
 static uint64_t early_until_ms(const struct gossip_node *node)
 {
     return node->lasting.start.ms + least(EARLY_MS, node->options.alone_after_ms);

@@ -97,6 +97,13 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
 /* The verdict. A node also lacks values while it takes the floor of an answering peer. */
 bool readiness_has_values(const struct gossip_node *node);
 
+/* From when a node that lacks its values judges conditions all the same, because no peer has
+ * answered for options.alone_after_ms. UINT64_MAX while one answers. */
+uint64_t readiness_judges_from_ms(const struct gossip_node *node);
+
+/* Whether the condition of a write may be judged now; true if it has none. terms may be NULL. */
+bool readiness_may_judge(const struct gossip_node *node, const struct publish_terms *terms);
+
 /* Whether the node is new, and in the first seconds in which its values may still come. */
 bool readiness_is_early(const struct gossip_node *node);
 

@@ -4,6 +4,7 @@ All its methods run in one thread. A call may answer at once, answer in a later 
 """
 
 import json
+import logging
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable
@@ -11,8 +12,9 @@ from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 from urllib.parse import quote
 
+from . import _system
 from ._data import Batch, Value, Version
-from ._errors import Invalid, Unconfirmed, of_answer
+from ._errors import Error, Invalid, NotYet, TimedOut, Unconfirmed, of_answer
 from ._handover import Copy, Feed, Receiver, Reply
 
 
@@ -25,11 +27,26 @@ class Write(NamedTuple):
     received_by: int
     timeout_ms: int
     is_conditional: bool = False  # The key must still have the context; or, without one, no value.
+    complete: bool = False  # The condition is never judged while the node lacks its values.
+    never_holds: bool = False  # The condition is GOSSIP_NEVER.
+    wait_ms: int = 0  # How long the condition waits for those values without a timeout_ms; 0: no limit.
+
+    @property
+    def limit_ms(self) -> int:
+        """What the node is told. It has one limit for both waits."""
+        return self.timeout_ms or (0 if self.received_by else self.wait_ms)
+
+    def unjudged(self) -> Error:
+        """The error for a condition that has waited in vain."""
+        return (TimedOut if self.limit_ms else NotYet)(
+            f"cannot {self}: the node still lacks its values, so it cannot judge the condition. "
+            "Nothing was written; try again")
 
     def __str__(self) -> str:
         if self.key is None:
             return "publish"
-        return f"{'delete' if self.data is None else 'put'} {self.key.decode()!r:.80}"
+        verb = "update" if self.never_holds else "delete" if self.data is None else "put"
+        return f"{verb} {self.key.decode()!r:.80}"
 
 
 class Reading(NamedTuple):
@@ -112,6 +129,7 @@ class Driver(ABC):
         self.copies: list[Copy] = []
         self.moment = 0  # Grows whenever the node may hold more than before.
         self._held: list[_Held] = []
+        self._has_warned = False
 
     @abstractmethod
     def write(self, reply: Reply[str], write: Write) -> None: ...
@@ -151,6 +169,15 @@ class Driver(ABC):
         self.keep(copy)
         self.copies.append(copy)
         self._held.append(_Held(0, [copy], reply, None))
+
+    def note_judged(self, write: Write, is_complete: bool) -> None:
+        """Warns once each time that the node judges conditions while it lacks its values."""
+        if not write.is_conditional or write.never_holds:
+            return
+        has_warned, self._has_warned = self._has_warned, not is_complete
+        if not is_complete and not has_warned:
+            _system.log(logging.WARNING, f"{write}: this node is cut off and has not caught up, so it has "
+                                         "judged the condition by what it has; complete=True prevents that")
 
     def answer_once_shown(self, reply: Reply[Any], result: Any, key: bytes | None) -> None:
         """Answers once the views of key (None: all) have caught up, so they show own writes."""

@@ -1,6 +1,7 @@
 """The driver for a `struct gossip` in this process. Its owner runs the node, and then settle()."""
 
 import ctypes
+import logging
 import math
 from collections import deque
 from collections.abc import Callable
@@ -9,10 +10,11 @@ from types import SimpleNamespace
 from typing import Any
 
 from . import _library as c
+from . import _system
 from ._clock import Clock
 from ._data import Batch, Event, Value, Version, time_of
 from ._driver import Driver, Reading, Request, Write
-from ._errors import Error, Invalid, Limit, Pruned, Unconfirmed, check, of_code, unconfirmed
+from ._errors import Error, Invalid, Limit, NotFound, Pruned, Stale, Unconfirmed, check, of_code, unconfirmed
 from ._handover import Copy, Feed, Reply
 
 # A view or a reader gets so much of a turn. Then the node runs again.
@@ -111,13 +113,14 @@ class Engine(Driver):
         """False: the node may have room for it after the next commit."""
         if reply.is_abandoned:
             return True
-        key, data, once, context, ttl_ms, received_by, timeout_ms, is_conditional = write
-        condition = c.GOSSIP_IF_ABSENT if context is None else c.GOSSIP_IF_UNCHANGED
+        key, data, once, context, ttl_ms, received_by, *_ = write
+        condition = (c.GOSSIP_NEVER if write.never_holds else
+                     c.GOSSIP_IF_ABSENT if context is None else c.GOSSIP_IF_UNCHANGED)
         ticket = ctypes.c_uint64()
         publication = c.gossip_publication(
             ctypes.sizeof(c.gossip_publication), data, len(data or b""), once, len(once or b""),
-            None, key, data is None, context, ttl_ms, False, received_by, timeout_ms,
-            condition if is_conditional else 0)
+            None, key, data is None, context, ttl_ms, False, received_by, write.limit_ms,
+            condition if write.is_conditional else 0, write.complete)
         result = self.library.publish_with(self.node, publication, ticket)
         if result >= 0:
             self._tickets[ticket.value] = reply, write
@@ -132,7 +135,11 @@ class Engine(Driver):
         dot = result.dot
         while self._tickets and self.library.result_pop(self.node, result) == 1:
             reply, write = self._tickets[result.ticket]
-            if result.error == Unconfirmed.code:
+            if write.is_conditional and not result.repeated and result.error in (0, Stale.code, Unconfirmed.code):
+                self.note_judged(write, not self._lacks_values())
+            if result.error == NotFound.code and write.is_conditional:
+                reply.fail(write.unjudged())
+            elif result.error == Unconfirmed.code:
                 reply.fail(unconfirmed(f"{self._name(dot.author)}:{dot.seq}"))
             elif result.error < 0:
                 reply.fail(of_code(result.error, str(write)))
@@ -248,6 +255,8 @@ class Engine(Driver):
     def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool, follows: bool) -> None:
         handle = ctypes.c_void_p()
         check(self.library.reader_open(self.node, after, handle), "read events")
+        if self._lacks_values():
+            _system.log(logging.WARNING, "this node has not caught up, so events may be missing")
         self._readers.append(_Reader(feed, handle, accept_loss, self.library.reader_cursor(handle),
                                      math.inf if follows else self.library.last_delivery(self.node)))
 

@@ -256,6 +256,8 @@ def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: in
         return kind(f"cannot {doing}: {body.decode(errors='replace').strip() or status}")
     if reason.startswith("the argument if is not known"):
         return Old(f"cannot {doing}: the node is too old for conditions, and nothing was written; upgrade it")
+    if reason.startswith("the argument complete is not known"):
+        return Old(f"cannot {doing}: the node is too old for complete=True, and nothing was written; upgrade it")
     if reason.startswith("the argument deletes is not known"):
         return Old(f"cannot {doing}: the node is too old for deletes in a batch; upgrade it")
     if kind is Pruned:

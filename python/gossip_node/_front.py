@@ -1,5 +1,6 @@
 """What the plain classes and those of aio share: all but the way to wait."""
 
+import contextlib
 import math
 import operator
 import weakref
@@ -26,15 +27,17 @@ Seconds = float | timedelta | None
 ANSWER_S = 1.0
 # A write with a timeout gives up on a node that shows no sign of life for so long.
 SILENCE_S = 10.0
+WAIT_MAX_S = 86400  # The longest limit that a node takes.
 
 # Of one request. Escapes can double the bytes, and a body has at most 1 MiB.
 PART_KEYS, PART_BYTES = 1024, 500_000
 
 
 def write_of(key: bytes | None, data: bytes | None, once: str | None, received_by: int,
-             timeout: Seconds, context: str | None = None, ttl: Seconds = None) -> Write:
+             timeout: Seconds, context: str | None = None, ttl: Seconds = None,
+             has_condition: bool = False) -> Write:
     """Only converts. The node judges the arguments."""
-    if not 0 <= received_by < 2**32 or (timeout is not None and not received_by):
+    if not 0 <= received_by < 2**32 or (timeout is not None and not received_by and not has_condition):
         raise Invalid("received_by counts other members, and timeout is the wait for them; "
                       "give a count above 0, or neither. To limit all calls, set node.timeout")
     return Write(key, data, None if once is None else encode(once, "once") or _refuse("once"),
@@ -118,6 +121,23 @@ def late(seconds: float) -> TimedOut:
                     "happen: repeat it with a once key")
 
 
+@contextlib.contextmanager
+def awaiting_values(complete: bool) -> Iterator[None]:
+    """Put it around a read. If that waits for the node's values, TimedOut says so."""
+    try:
+        yield
+    except TimedOut:
+        if not complete:
+            raise
+        raise TimedOut("the time is over, and the node still lacks its values, or does not answer; try again "
+                       "with a longer timeout. `gossip status` says what the node waits for") from None
+
+
+def with_wait(write: Write, seconds: float) -> Write:
+    """Tells the node how long a condition may wait, so that the outcome is known after that time."""
+    return write._replace(wait_ms=max(math.ceil(seconds * 1000), 1)) if seconds <= WAIT_MAX_S else write
+
+
 def read_events(port: Port, after: str | None, accept_loss: bool, follows: bool) -> Feed[Batch]:
     feed: Feed[Batch] = Feed()
     cursor = None if after is None else encode(after, "after") or _refuse("after")
@@ -156,9 +176,13 @@ class BaseNode:
     def _limit_of_connect(self, wait: Seconds) -> float:
         return min(self._limit(None), ANSWER_S) + seconds_of(wait) if wait != 0 else self._limit(None)
 
+    def _timed(self, write: Write) -> Write:
+        return with_wait(write, self._limit(None)) if write.is_conditional else write
+
     def _limit_of(self, write: Write) -> float:
         """The node counts the timeout of a write itself, from the moment when the write is saved."""
-        return max(write.timeout_ms / 1000 + ANSWER_S if write.timeout_ms else 0, self._limit(None))
+        waits = write.is_conditional + bool(write.received_by)
+        return max(waits * write.limit_ms / 1000 + ANSWER_S if write.limit_ms else 0, self._limit(None))
 
     def _waits_of(self, write: Write, port: Port, now: Callable[[], float]) -> Iterator[float]:
         """Yields how long to wait for a write with a timeout, again and again, and then raises."""

@@ -14,7 +14,7 @@ from ._errors import Invalid, NotFound
 GOSSIP_CHANGE_RESET = 0
 GOSSIP_CHANGE_KEY = 1
 GOSSIP_CHANGE_CURRENT = 2
-GOSSIP_IF_UNCHANGED, GOSSIP_IF_ABSENT = 1, 2
+GOSSIP_IF_UNCHANGED, GOSSIP_IF_ABSENT, GOSSIP_NEVER = 1, 2, 3
 GOSSIP_VCLOCK_NAME_MAX = 96
 
 EXPLANATION_SIZE = 2048
@@ -39,7 +39,7 @@ class gossip_publication(Structure):
                 ("once", c_char_p), ("once_size", c_size_t), ("seen", c_char_p), ("key", c_char_p),
                 ("deletes", c_bool), ("context", c_char_p), ("ttl_ms", c_uint64),
                 ("fails_over", c_bool), ("received_by", c_uint64), ("timeout_ms", c_uint64),
-                ("condition", c_uint64)]
+                ("condition", c_uint64), ("complete", c_uint64)]
 
 
 class gossip_health(Structure):

@@ -13,16 +13,16 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from . import _system
 from ._data import Batch, Value, Version
 from ._driver import Port, Reading, Request, Write
-from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
-from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, deletes_of,
-                     gets_of, invitation_of, late, line_of, puts_of, read_events, seconds_of,
-                     when_dropped, write_of)
+from ._errors import Error, Invalid, TimedOut, Unconfirmed, again
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, awaiting_values,
+                     bytes_of, deletes_of, gets_of, invitation_of, late, line_of, puts_of, read_events,
+                     seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
 from ._options import AllOptions, Path
 from ._remote import Remote
 from ._server import Server
-from ._update import NOT_GIVEN, Change, Merge, Update, warn_of_loss, with_condition
+from ._update import NOT_GIVEN, Change, Merge, Update, has_condition, warn_of_loss, with_condition
 from ._worker import Threaded, Worker
 
 if sys.version_info >= (3, 11):
@@ -203,7 +203,7 @@ class Node(BaseNode):
         return self._write(write)
 
     def put(self, key: str, data: Data, *, context: str | None = None,
-            if_match: str | None = NOT_GIVEN, if_absent: bool = False,
+            if_match: str | None = NOT_GIVEN, if_absent: bool = False, complete: bool = False,
             ttl: Seconds = None, once: str | None = None, received_by: int = 0,
             timeout: Seconds = None) -> str:
         """Writes a value, as publish() does. With the context of a Value it replaces only what you
@@ -211,20 +211,28 @@ class Node(BaseNode):
 
         With a context as if_match, it raises Stale unless the key is still as you have read it. With
         if_absent it raises Stale if the key has a value. Only this node is asked, so this is no lock.
+
+        At a node that lacks its values, a condition waits for them: it raises TimedOut after timeout,
+        or NotYet if they stop coming, and nothing is written. A node that is cut off judges by what it
+        has and logs a warning, unless complete=True.
         """
-        write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl)
-        write = with_condition(write, if_match, if_absent)
+        write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl,
+                         has_condition(if_match, if_absent))
+        write = self._timed(with_condition(write, if_match, if_absent, complete))
         warn_of_loss(key, context or if_match)
         return self._write(write)
 
     def delete(self, key: str, *, context: str | None = None, if_match: str | None = NOT_GIVEN,
-               once: str | None = None, received_by: int = 0, timeout: Seconds = None) -> str:
+               complete: bool = False, once: str | None = None, received_by: int = 0,
+               timeout: Seconds = None) -> str:
         """Deletes the values of a key, as put() replaces them."""
-        write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
-        return self._write(with_condition(write, if_match))
+        write = write_of(encode(key, "key"), None, once, received_by, timeout, context, None,
+                         has_condition(if_match))
+        return self._write(self._timed(with_condition(write, if_match, False, complete)))
 
     def update(self, key: str, change: Change | None, merge: Merge | None = None,
-               ttl: Seconds = None, timeout: Seconds = None) -> bytes | None:
+               ttl: Seconds = None, timeout: Seconds = None, *, once: str | None = None,
+               complete: bool = False) -> bytes | None:
         """Changes a value without losing the writes of others, and returns the new value.
 
         change gets the value, or None if the key has none. It returns the new one, or None to delete
@@ -232,18 +240,25 @@ class Node(BaseNode):
         nothing else. Writes at other nodes can give the key several values. merge gets the list of
         those, and returns one; without merge, they raise Conflict. With change=None it only merges.
         Without a ttl, the value keeps the longest one that it had.
+
+        With a once key, you can repeat the call at this node until its event is pruned. A repeat does
+        not call change, and returns the newest value that the key has now. A once key that was used
+        for another key raises Exists. At a node that lacks its values, it waits as put() does.
         """
-        update = Update(key, change, merge, ttl, self._limit(timeout), time.monotonic)
-        while write := update.plan(self._read(update.key, update.left_s)):
+        update = Update(key, change, merge, ttl, once, complete, self._limit(timeout), time.monotonic,
+                        self._note_read)
+        while write := update.plan(self._call(update.left_s, self._port.driver.get, update.key, False)):
             try:
                 self._call(update.left_s, self._port.driver.write, write)
-                break
-            except Stale:
-                update.check_time()
+                if update.is_done_after(write):
+                    break
+            except Error as error:
+                update.note_refusal(write, error)
         return update.result
 
     def _read(self, key: bytes, seconds: float, complete: bool = False) -> Reading:
-        reading: Reading = self._call(seconds, self._port.driver.get, key, complete)
+        with awaiting_values(complete):
+            reading: Reading = self._call(seconds, self._port.driver.get, key, complete)
         self._note_read(reading.is_complete)
         return reading
 
@@ -286,7 +301,8 @@ class Node(BaseNode):
         """Those of the keys that have a value. Unlike a view, they may be of different moments."""
         found: dict[str, Value] = {}
         for part in gets_of(keys):
-            values = self._call(self._limit(timeout), self._port.driver.get_many, part, complete)
+            with awaiting_values(complete):
+                values = self._call(self._limit(timeout), self._port.driver.get_many, part, complete)
             self._note_read(values[0].is_complete)
             found.update((key.decode(), value) for key, (value, *_) in zip(part, values) if value)
         return found
@@ -298,7 +314,8 @@ class Node(BaseNode):
         is written again as it was, so get() a context before you write."""
         view = View(self, self._port, prefix, renewals, complete)
         try:
-            self._call(self._limit(timeout), self._port.driver.view, view._copy)
+            with awaiting_values(complete):
+                self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()
             self._note_read(view.is_complete)
         except BaseException:

@@ -24,7 +24,7 @@ from . import _system
 from ._clock import Clock
 from ._data import Batch, Event, Value, Version
 from ._driver import DESCRIBE, Reading, Request, Write
-from ._errors import (Away, Error, Indexing, Io, NoMemory, Old, Permission, Temporary, TimedOut,
+from ._errors import (Away, Error, Indexing, Io, NoMemory, NotYet, Old, Permission, Temporary, TimedOut,
                       of_answer, unconfirmed)
 from ._handover import Copy, Feed, Receiver, Reply
 from ._http import Link, Steps, Wait, never
@@ -401,24 +401,39 @@ class Remote(Threaded):
 
         self._jobs.append(_Job(reply, steps(time.monotonic() + self._wait_s), never))
 
+    def _send(self, write: Write) -> Steps[Any]:
+        method = "POST" if write.key is None else "DELETE" if write.data is None else "PUT"
+        front = write.context if len(write.context or b"") > ARGUMENT_MAX else None
+        target = _target("/v1/events" if write.key is None else "/v1/value", key=write.key,
+                         once=write.once, context=None if front else write.context,
+                         context_size=len(front) if front else None, ttl_ms=write.ttl_ms or None,
+                         received_by=write.received_by or None, timeout_ms=write.limit_ms or None)
+        if write.is_conditional:
+            target += "&if=" + ("never" if write.never_holds else "absent" if write.context is None else "unchanged")
+            target += "&complete=1" * write.complete
+        link = yield from self._begin(str(write), method, target, (front or b"") + (write.data or b""))
+        body = yield from self._finish(str(write), link)
+        if link.status == 400 and b"timeout_ms is the time for received_by;" in body:  # It is of 0.5.0.
+            return (yield from self._send(write._replace(timeout_ms=0, wait_ms=0)))
+        if link.status == 400 and write.never_holds and b"the argument if does not fit" in body:
+            raise Old(f"cannot {write}: the node is too old for once and complete; upgrade it")
+        if link.status in (200, 412, 504):
+            self.note_judged(write, _is_complete(link) is not False)
+        if link.status < 300:
+            return json.loads(body)
+        error = of_answer(str(write), link.status, body, int(link.headers.get("gossip-error", 0)),
+                          int(link.headers.get("gossip-exit", 0)))
+        raise write.unjudged() if write.is_conditional and isinstance(error, NotYet) else error
+
     def write(self, reply: Reply[str], write: Write) -> None:
         def steps() -> Steps[None]:
-            method = "POST" if write.key is None else "DELETE" if write.data is None else "PUT"
-            front = write.context if len(write.context or b"") > ARGUMENT_MAX else None
-            target = _target("/v1/events" if write.key is None else "/v1/value", key=write.key,
-                             once=write.once, context=None if front else write.context,
-                             context_size=len(front) if front else None, ttl_ms=write.ttl_ms or None,
-                             received_by=write.received_by or None,
-                             timeout_ms=write.timeout_ms or None)
-            body = (front or b"") + (write.data or b"")
             if write.is_conditional:
-                target += "&if=absent" if write.context is None else "&if=unchanged"
                 yield from self._require(str(write), "conditions")
             if write.ttl_ms:
                 yield from self._require(str(write), "ttl_ms")
             if write.received_by:
                 yield from self._require(str(write), "received_by")
-            answer = yield from self._fetch(str(write), method, target, body)
+            answer = yield from self._send(write)
             dot = answer["dot"]
             self.moment += 1
             if write.received_by and "received_by" not in answer:

@@ -19,16 +19,16 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._data import Batch, Value, Version
 from ._driver import Port, Reading, Request, Write
-from ._errors import Invalid, Stale, TimedOut, Unconfirmed, again
-from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, deletes_of,
-                     gets_of, invitation_of, late, line_of, puts_of, read_events, seconds_of,
-                     when_dropped, write_of)
+from ._errors import Error, Invalid, TimedOut, Unconfirmed, again
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, awaiting_values,
+                     bytes_of, deletes_of, gets_of, invitation_of, late, line_of, puts_of, read_events,
+                     seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
 from ._options import AllOptions, Path
 from ._remote import Remote
 from ._server import Server
-from ._update import NOT_GIVEN, Change, Merge, Update, warn_of_loss, with_condition
+from ._update import NOT_GIVEN, Change, Merge, Update, has_condition, warn_of_loss, with_condition
 from ._worker import Threaded, Worker
 
 __all__ = ["Node", "Steps", "View", "connect"]
@@ -227,36 +227,43 @@ class Node(BaseNode):
         return await self._write(write)
 
     async def put(self, key: str, data: Data, *, context: str | None = None,
-                  if_match: str | None = NOT_GIVEN, if_absent: bool = False,
+                  if_match: str | None = NOT_GIVEN, if_absent: bool = False, complete: bool = False,
                   ttl: Seconds = None, once: str | None = None, received_by: int = 0,
                   timeout: Seconds = None) -> str:
         """Writes a value. Puts that wait at the same time share a commit."""
-        write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl)
-        write = with_condition(write, if_match, if_absent)
+        write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl,
+                         has_condition(if_match, if_absent))
+        write = self._timed(with_condition(write, if_match, if_absent, complete))
         warn_of_loss(key, context or if_match)
         return await self._write(write)
 
     async def delete(self, key: str, *, context: str | None = None, if_match: str | None = NOT_GIVEN,
-                     once: str | None = None, received_by: int = 0, timeout: Seconds = None) -> str:
+                     complete: bool = False, once: str | None = None, received_by: int = 0,
+                     timeout: Seconds = None) -> str:
         """Deletes the values of a key."""
-        write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
-        return await self._write(with_condition(write, if_match))
+        write = write_of(encode(key, "key"), None, once, received_by, timeout, context, None,
+                         has_condition(if_match))
+        return await self._write(self._timed(with_condition(write, if_match, False, complete)))
 
     async def update(self, key: str, change: Change | None, merge: Merge | None = None,
-                     ttl: Seconds = None, timeout: Seconds = None) -> bytes | None:
+                     ttl: Seconds = None, timeout: Seconds = None, *, once: str | None = None,
+                     complete: bool = False) -> bytes | None:
         """As gossip_node.Node.update(). change and merge are plain functions."""
-        update = Update(key, change, merge, ttl, self._limit(timeout), asyncio.get_running_loop().time)
+        update = Update(key, change, merge, ttl, once, complete, self._limit(timeout),
+                        asyncio.get_running_loop().time, self._note_read)
         async with _turn_at(self, key, update.left_s):
-            while write := update.plan(await self._read(update.key, update.left_s)):
+            while write := update.plan(await self._call(update.left_s, self._port.driver.get, update.key, False)):
                 try:
                     await self._call(update.left_s, self._port.driver.write, write)
-                    break
-                except Stale:
-                    update.check_time()
+                    if update.is_done_after(write):
+                        break
+                except Error as error:
+                    update.note_refusal(write, error)
         return update.result
 
     async def _read(self, key: bytes, seconds: float, complete: bool = False) -> Reading:
-        reading: Reading = await self._call(seconds, self._port.driver.get, key, complete)
+        with awaiting_values(complete):
+            reading: Reading = await self._call(seconds, self._port.driver.get, key, complete)
         self._note_read(reading.is_complete)
         return reading
 
@@ -297,7 +304,8 @@ class Node(BaseNode):
         """Those of the keys that have a value. Unlike a view, they may be of different moments."""
         found: dict[str, Value] = {}
         for part in gets_of(keys):
-            values = await self._call(self._limit(timeout), self._port.driver.get_many, part, complete)
+            with awaiting_values(complete):
+                values = await self._call(self._limit(timeout), self._port.driver.get_many, part, complete)
             self._note_read(values[0].is_complete)
             found.update((key.decode(), value) for key, (value, *_) in zip(part, values) if value)
         return found
@@ -309,7 +317,8 @@ class Node(BaseNode):
         is written again as it was, so get() a context before you write."""
         view = View(self, self._port, prefix, renewals, complete)
         try:
-            await self._call(self._limit(timeout), self._port.driver.view, view._copy)
+            with awaiting_values(complete):
+                await self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()
             self._note_read(view.is_complete)
         except BaseException:

@@ -775,6 +775,20 @@ static void judge_end(struct campaign *campaign)
     }
 }
 
+/* At the nodes that have joined or restarted since the last action. */
+static void set_defaults(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+
+    for (unsigned i = 0; campaign->plan->condition_percent > 0 && i < world_nodes(world); i++) {
+        uint64_t starts = world->checker->nodes[i].starts;
+
+        if (campaign->nodes[i].defaulted != starts)
+            writers_set_default(campaign->writers, i);
+        campaign->nodes[i].defaulted = starts;
+    }
+}
+
 static void observe(void *context, unsigned node)
 {
     struct campaign *campaign = context;
@@ -847,6 +861,7 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
             health_run(world, action->at_ms - world_now(world));
         if (!action->is_early)
             perform(&campaign, action);
+        set_defaults(&campaign);
     }
     if (world_now(world) < plan->wild_ms)
         health_run(world, plan->wild_ms - world_now(world));
@@ -999,6 +1014,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(expired, "joint: members expired");
     COUNT(expiries, "joint: expiries shown");
     COUNT(ready, "joint: processes got ready");
+    COUNT(held_back, "joint: runs in which a condition waited for values");
     COUNT(node_keys, "joint: node keys renewed");
     COUNT(cluster_keys, "joint: cluster keys renewed");
     COUNT(network.lost_at_nats, "joint: lost at NATs");

@@ -50,6 +50,8 @@ struct campaign_coverage {
     uint64_t expired;  /* Members. */
     uint64_t expiries; /* Of values, as nodes have shown them. */
     uint64_t ready;    /* Processes. */
+    uint64_t
+        held_back; /* Runs in which a condition has waited for values that were on their way. */
     uint64_t node_keys;
     uint64_t cluster_keys;
     uint64_t forwarders;          /* Chosen while the faults lasted. */

@@ -1,7 +1,8 @@
 /*
  * I15:
  * A node is ready if it can write, was once complete, and has what each answering peer had at its
- * start. A peer on another branch of a fork counts as not answering.
+ * start. A peer on another branch of a fork counts as not answering. Until then it judges no
+ * condition while it lacks what such a peer had.
  */
 #include "tests/campaign/campaign_state.h"
 
@@ -33,6 +34,7 @@ static void note_start(struct campaign *campaign, unsigned number)
 
     ready_clear(campaign, number);
     node->starts = world->checker->nodes[number].starts;
+    node->was_owed = false;
     node->started_ms = node->steady_ms = world->now_ms;
     node->had = room_new(world->options.nodes_max * sizeof(*node->had));
     for (unsigned i = 0; i < world->count; i++) {
@@ -86,36 +88,83 @@ static bool is_on_other_branch(struct world *world, unsigned number, unsigned ot
     return operator_sees_fork(world, number, other);
 }
 
+/* By an exchange of its own. */
+static bool has_answered(const struct peer *peer)
+{
+    return peer->answers > 0 || peer->in_step;
+}
+
+/* An event that an answering peer had at the start of node, and that node lacks; or HISTORY_NONE.
+ */
+static uint32_t find_owed(struct campaign *campaign, unsigned number, unsigned *ret_other)
+{
+    struct world *world = campaign->world;
+    const struct peers *peers = &world_gossip(world, number)->node->peers;
+
+    for (size_t i = 0; i < peers->count; i++) {
+        const struct peer *peer = peers->items[i];
+        unsigned other = world_find_key(world, peer->certificate.key);
+        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && has_answered(peer) &&
+                                 !peer->has_left && other != UINT_MAX &&
+                                 world_takes_part(world, other) &&
+                                 !is_on_other_branch(world, number, other)
+                             ? find_lacking(campaign, number, other)
+                             : HISTORY_NONE;
+
+        if (event != HISTORY_NONE && !excuse_limited(campaign, number, other)) {
+            *ret_other = other;
+            return event;
+        }
+    }
+    return HISTORY_NONE;
+}
+
+static void report_owed(struct campaign *campaign, unsigned number, const char *deed,
+                        unsigned other, uint32_t event)
+{
+    struct checker *checker = campaign->world->checker;
+    char text[HISTORY_TEXT_MAX];
+
+    checker_report(checker, INVARIANT_READY,
+                   "n%u %s, and lacks what n%u, which answers, had at its start\n  %s", number + 1,
+                   deed, other + 1, checker_event_text(checker, event, text));
+}
+
 /* Returns whether any peer answers. */
 static bool judge_yes(struct campaign *campaign, unsigned number)
 {
     struct world *world = campaign->world;
     const struct peers *peers = &world_gossip(world, number)->node->peers;
-    char text[HISTORY_TEXT_MAX];
     bool is_answered = false;
+    unsigned other = 0;
+    uint32_t event = find_owed(campaign, number, &other);
 
     if (!campaign->nodes[number].was_ready && campaign->nodes[number].reached_ms == 0 &&
         campaign->layout.parents[number] != number)
         checker_report(world->checker, INVARIANT_READY,
                        "n%u is ready, and has never heard a member", number + 1);
-    for (size_t i = 0; i < peers->count; i++) {
-        const struct peer *peer = peers->items[i];
-        unsigned other = world_find_key(world, peer->certificate.key);
-        bool has_answered = peer->answers > 0 || peer->in_step; /* By an exchange of its own. */
-        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && has_answered && !peer->has_left &&
-                                 other != UINT_MAX && world_takes_part(world, other) &&
-                                 !is_on_other_branch(world, number, other)
-                             ? find_lacking(campaign, number, other)
-                             : HISTORY_NONE;
-
-        is_answered = is_answered || has_answered;
-        if (event != HISTORY_NONE && !excuse_limited(campaign, number, other))
-            checker_report(
-                world->checker, INVARIANT_READY,
-                "n%u is ready, and lacks what n%u, which answers, had at its start\n  %s",
-                number + 1, other + 1, checker_event_text(world->checker, event, text));
-    }
+    if (event != HISTORY_NONE)
+        report_owed(campaign, number, "is ready", other, event);
+    for (size_t i = 0; i < peers->count; i++)
+        is_answered = is_answered || has_answered(peers->items[i]);
     return is_answered;
+}
+
+/* A peer may first answer in the very run in which a node that was cut off has judged a condition.
+ * So the values count as on their way only if they were so before that run too. */
+static void judge_conditions(struct campaign *campaign, unsigned number, bool is_unready)
+{
+    const struct world_node *machine = &campaign->world->nodes[number];
+    struct campaign_node *node = &campaign->nodes[number];
+    unsigned other = 0;
+    uint32_t event = is_unready ? find_owed(campaign, number, &other) : HISTORY_NONE;
+
+    if (event != HISTORY_NONE && node->was_owed && machine->judged > node->judged)
+        report_owed(campaign, number, "judges a condition", other, event);
+    node->was_owed = event != HISTORY_NONE;
+    node->judged = machine->judged;
+    campaign->coverage.held_back += node->was_owed && machine->asked_first != NULL &&
+                                    machine->asked_first->publication.condition != GOSSIP_ALWAYS;
 }
 
 static bool is_in_step(const struct gossip_node *node)
@@ -144,6 +193,7 @@ void ready_judge(struct campaign *campaign, unsigned number)
     struct campaign_node *node = &campaign->nodes[number];
     bool is_well = !world_is_disk_broken(&machine->time) && !machine->is_filled;
     struct text reason = {0};
+    bool is_ready;
 
     if (node->starts != world->checker->nodes[number].starts)
         note_start(campaign, number);
@@ -153,7 +203,11 @@ void ready_judge(struct campaign *campaign, unsigned number)
         text_clear(&reason);
         return;
     }
-    if (world_is_ready(world, number, &reason)) {
+    is_ready = world_is_ready(world, number, &reason);
+    if (campaign->plan->condition_percent > 0)
+        judge_conditions(campaign, number,
+                         !is_ready && is_well && !only_cannot_write(machine->gossip));
+    if (is_ready) {
         /* A node that was ready alone is judged again at the first answer. */
         if (judge_yes(campaign, number)) {
             campaign->coverage.ready++;

@@ -16,6 +16,9 @@ struct campaign_node {
     uint64_t steady_ms;  /* Since then it has run, and no fault has met it. */
     uint64_t reached_ms; /* Just after a box last had a way to it; 0: none had. */
     struct counts *had;  /* By node: what each had at this one's start. NULL once it is ready. */
+    uint64_t judged;     /* Its conditions with a result, as of its last run. */
+    bool was_owed;       /* After that run, it was not ready and lacked events of had. */
+    uint64_t defaulted;  /* The start at which it was last asked to set a default. */
     uint64_t received;   /* The bytes that had a way to it since the faults ended. */
     uint32_t line_rate;  /* The lower rate of its access link; 0: it has none. */
     uint32_t forwarder;  /* 1 + the peer that forwarded for it after its last run; 0: none. */

@@ -157,6 +157,20 @@ bool writers_publish(struct writers *writers, unsigned node, const void *payload
     return world_publish_with(writers->world, node, &publication);
 }
 
+void writers_set_default(struct writers *writers, unsigned node)
+{
+    char name[GOSSIP_VALUE_KEY_MAX + 1];
+    struct gossip_publication put = {
+        .size = sizeof(put), .data = "default", .data_size = 7, .condition = GOSSIP_IF_ABSENT};
+
+    if (writers->plan->options.keys == 0 || !happens(writers, writers->plan->condition_percent))
+        return;
+    put.key = world_key(below(writers, writers->plan->options.keys), name);
+    put.complete = below(writers, 2);
+    put.timeout_ms = below(writers, 4) == 0 ? 1 + below(writers, 20000) : 0;
+    world_publish_with(writers->world, node, &put);
+}
+
 void writers_register(struct writers *writers, unsigned node, uint64_t ttl_ms)
 {
     char name[GOSSIP_VALUE_KEY_MAX + 1];

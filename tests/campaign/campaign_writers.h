@@ -19,6 +19,9 @@ void writers_begin(struct writers *writers, const struct action *action);
 /* Like world_publish(). */
 bool writers_publish(struct writers *writers, unsigned node, const void *payload, size_t size);
 
+/* May put a key if it is absent, as a program does when its node has started. */
+void writers_set_default(struct writers *writers, unsigned node);
+
 /* Puts a key that only this node writes, always with the same value. */
 void writers_register(struct writers *writers, unsigned node, uint64_t ttl_ms);
 

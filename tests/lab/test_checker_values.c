@@ -106,7 +106,7 @@ static void refuse_as_stale(struct scene *scene)
 {
     const struct gossip_publication put = story_put_of("mine", scene->context);
 
-    checker_refused(scene->checker, 0, &put, GOSSIP_ERR_STALE, true);
+    checker_refused(scene->checker, 0, &put, GOSSIP_ERR_STALE, true, 0);
 }
 
 /* n1 answers with the values from before this put. */

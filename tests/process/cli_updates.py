@@ -10,7 +10,7 @@ import shlex
 import sys
 import unittest
 
-from fixture import GOSSIP, OK, USAGE, Connection, gossip
+from fixture import GOSSIP, OK, TIMED_OUT, USAGE, Connection, gossip, wait_until
 from members import MembersFixture
 
 CONFLICT = 5
@@ -39,7 +39,7 @@ class UpdatesTest(MembersFixture):
     def test_arguments_that_do_not_fit(self):
         none = self.context("k")
         for query in ("if", "if=", "if=yes", "if=unchanged", "if=unchanged&context=", "if=absent&failover=1",
-                      "if=absent&context=" + none):
+                      "if=absent&context=" + none, "if=never", "complete=1", "timeout_ms=5"):
             self.assertEqual(self.ask("PUT", "/v1/value?key=k&" + query)[0], 400, query)
         self.assertEqual(self.ask("DELETE", "/v1/value?key=k&if=absent")[0], 400)
         self.assertEqual(self.ask("PUT", "/v1/values", "k\tv\t\tif-absent")[0], 400)
@@ -54,6 +54,40 @@ class UpdatesTest(MembersFixture):
         self.assertEqual((status, [line.get("dot", line.get("line")) for line in lines]),
                          (412, ["a:1", 2, "a:2", 4, "a:3"]))
         self.assertEqual(self.texts("a"), ["1", "3", "5"])
+
+    def start_cut_off(self, *options):
+        """Starts a new node b, while a, which has k, is down."""
+        self.do("a", "put", "k", "on")
+        self.check(self.join("b", self.do("a", "invite")), OK)
+        self.down("a")
+        self.up("b", *options)
+
+    def test_a_condition_waits_for_the_values(self):
+        self.start_cut_off("--alone-after", "1s")
+        words = "put", "--if-absent", "--complete"
+        self.check(self.call("b", *words, "--timeout", "50ms", "k", "off"), TIMED_OUT, out=b"", err="lacks its values")
+        with contextlib.closing(Connection(self.path("b"))) as batch:
+            batch.request("PUT", "/v1/values?conditions=1&complete=1", "before\t\nk\toff\t\tif-absent\nafter\t\n")
+            wait_until(lambda: self.call("b", "get", "before").code == OK, "the first line is written")
+            self.assertEqual(self.do("b", "put", "other", ""), "b:2")
+            self.up("a")
+            lines = [json.loads(line) for line in batch.getresponse().read().splitlines()]
+        self.assertEqual([line.get("dot", line.get("line")) for line in lines], ["b:1", 2, "b:3"])
+        self.check(self.call("b", *words, "k", "off"), CONFLICT)
+        self.assertEqual(self.do("b", "get", "k"), "on")
+
+    def test_a_node_that_is_cut_off_says_that_it_lacks_values(self):
+        self.start_cut_off("--alone-after", "100ms")
+        for words in (["put", "--if-absent", "k", "off"], ["log", "--key", "k"], ["watch", "--count", "1"], ["keys"],
+                      ["view"], ["load", "--check", "-"], ["load", "--skip-same", "-"], ["undo", "b:1"],
+                      ["delete", "--check", "--prefix", "k"], ["export", self.path("export")],
+                      ["backup", self.path("backup")]):
+            result = self.call("b", *words, stdin=b"key,value\nk,off\n")
+            self.assertEqual((result.code, result.err.count("has not caught up")), (OK, 1), (words, result))
+        self.running["b"].wait_line("event=incomplete")
+        self.check(self.call("b", "log", "--complete", "--timeout", "50ms"), TIMED_OUT, out=b"")
+        self.check(self.call("b", "put", "--complete", "k", "v"), USAGE)
+        self.assertEqual(self.do("b", "put", "k", "plain"), "b:2")
 
     def test_lab(self):
         script = b'''nodes 1

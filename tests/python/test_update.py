@@ -5,8 +5,9 @@ import contextlib
 from concurrent.futures import ThreadPoolExecutor
 
 import gossip_node
+import gossip_node.aio
 import pytest
-from support import PATIENCE, gossip, program
+from support import PATIENCE, QUICK, Awaited, gossip, program, until
 
 plain = pytest.mark.parametrize("place", ["node", "connect"], indirect=True)
 
@@ -116,6 +117,56 @@ def test_both_sides_of_a_partition_stay(place, node):
     with pytest.raises(gossip_node.Conflict):
         node.update("k", lambda old: old + b"c")
     assert node.update("k", lambda old: old + b"c", lambda values: b"".join(sorted(values))) == b"abc"
+
+
+def test_once(node):
+    def never(old):
+        raise AssertionError("a repeat calls change")
+
+    assert node.update("k", add_one, once="first") == b"1"
+    assert node.update("k", add_one, once="second") == b"2"
+    assert node.update("k", never, once="first") == b"2"
+    with pytest.raises(gossip_node.Exists):
+        node.update("other", never, once="first")
+    assert node.update("k", lambda old: None, once="third") is None
+    make_conflict(node, b"7", b"7")
+    assert node.update("k", never, once="third") == b"7" and node.get("other") is None
+
+
+@plain
+def test_two_calls_with_one_once_key(node):
+    def overtaken(old):
+        node.update("k", add_one, once="same")
+        return b"late"
+
+    assert node.update("k", overtaken, once="same") == b"1" and len(node.history("k")) == 1
+
+
+def test_a_new_node_that_is_cut_off(place, caplog):
+    with gossip_node.Node(place.folder / "n1", name="n1", founds=True, **QUICK) as first:
+        first.put("k", b"400")
+        gossip("join", first.invite(), "--dir", place.folder / "n2", "--name", "n2")
+        address = first.status()["address"]
+    module = gossip_node.aio if place.is_aio else gossip_node
+    if place.is_remote:
+        place.serve("n2", alone_after="100ms")
+        node = module.connect(place.folder / "n2")
+    else:
+        node = module.Node(place.folder / "n2", **QUICK | {"alone_after": "100ms"})
+    node = Awaited(place.loop, place.loop.run_until_complete(node)) if place.is_aio else node
+    place.undo.callback(node.close)
+    for call in (lambda: node.put("k", b"0", if_absent=True, complete=True, timeout=0.05),
+                 lambda: node.update("k", int, complete=True, timeout=0.05),
+                 lambda: node.get("k", complete=True, timeout=0.05),
+                 lambda: node.view(complete=True, timeout=0.05)):
+        with pytest.raises(gossip_node.TimedOut, match="lacks its values"):
+            call()
+    assert node.put("alone", b"", if_absent=True) == "n2:1"
+    until(lambda: "judged the condition by what it has" in caplog.text)
+    list(node.events(follow=False))
+    until(lambda: "not caught up, so " in caplog.text.replace("not caught up, so it has", ""))
+    with gossip_node.Node(place.folder / "n1", **QUICK | {"listen": address}):
+        assert node.update("k", lambda old: b"%d" % (int(old) + 1), complete=True, timeout=PATIENCE) == b"401"
 
 
 def test_the_longest_ttl_stays(node):

@@ -6,6 +6,7 @@ programs = {
   'admit_evict': {},
   'answers': {'suites': ['long']},
   'budgets': {'suites': ['long']},
+  'conditions': {},
   'confirmations': {},
   'convergence': {'suites': ['long']},
   'datagrams': {'timeout': 600},

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
+#include "gossip/library/host.h"
 
 void api_forget_backup(struct backup *backup)
 {
@@ -44,6 +45,8 @@ static void begin_backup(struct api *api, const char *path, struct api_response 
     }
     backup->running = true;
     json_backup(backup->path, false, &response->body);
+    if (!health_poll_values(api->options.gossip))
+        api_tell_incomplete(response);
     api_answer(response, false);
 }
 

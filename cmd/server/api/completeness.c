@@ -56,6 +56,13 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
     return true;
 }
 
+void api_tell_incomplete(struct api_response *response)
+{
+    response->complete = "no";
+    text_print(&response->notice, "%sthis node has not caught up, so keys may be missing or old",
+               response->notice.size > 0 ? "; " : "");
+}
+
 void api_tell_completeness(struct api *api, const struct api_request *request,
                            struct api_response *response)
 {
@@ -63,11 +70,8 @@ void api_tell_completeness(struct api *api, const struct api_request *request,
 
     if (!request->route->reads_values || !is_read)
         return;
-    if (api_is_set(request, "complete") || is_complete(api)) {
+    if (api_is_set(request, "complete") || is_complete(api))
         response->complete = "yes";
-        return;
-    }
-    response->complete = "no";
-    text_print(&response->notice, "%sthis node has not caught up, so keys may be missing or old",
-               response->notice.size > 0 ? "; " : "");
+    else
+        api_tell_incomplete(response);
 }

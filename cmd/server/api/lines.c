@@ -12,12 +12,14 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/server/api/batch.h"
+#include "gossip/library/host.h"
 
 struct api_lines {
     struct api *api;
     bool full; /* Show authors with all their digits. */
     bool has_puts;
     bool is_array;
+    bool was_incomplete; /* A condition was judged while the node lacked its values. */
     uint64_t received_by;
     size_t count;             /* Lines accepted for publishing. */
     size_t done;              /* Results so far. */
@@ -63,8 +65,8 @@ void api_lines_answer(struct api_response *response, bool plain)
         struct api_fault fault =
             result->ticket != 0 ? api_publish_fault(lines->api, result->error) : api_unknown_fault;
 
-        if (lines->has_puts && result->error == GOSSIP_ERR_STALE)
-            fault = api_condition_fault;
+        if (lines->has_puts && result->ticket != 0)
+            fault = api_condition_fault(lines->api, result->error);
         if (result->ticket == 0 || (result->error < 0 && result->error != GOSSIP_ERR_UNCONFIRMED))
             add_failure(lines, &fault, result->error, i + 1, response);
         else
@@ -78,6 +80,8 @@ void api_lines_answer(struct api_response *response, bool plain)
         api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
                          "there is no memory to tell which events were written",
                          "find them with `gossip log`");
+    if (lines->was_incomplete)
+        api_tell_incomplete(response);
     free(lines);
 }
 
@@ -87,6 +91,7 @@ bool api_lines_result(const struct gossip_result *result, bool plain, struct api
 
     assert(lines->done < lines->count && result->ticket - response->ticket < lines->count);
     lines->results[result->ticket - response->ticket] = *result;
+    lines->was_incomplete |= host_was_incomplete(lines->api->options.gossip);
     if (++lines->done < lines->count)
         return false;
     api_lines_answer(response, plain);
@@ -106,6 +111,8 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
                                                    .deletes = row->deletes,
                                                    .context = row->context,
                                                    .condition = row->condition,
+                                                   .complete = row->condition != GOSSIP_ALWAYS &&
+                                                               all->complete,
                                                    .seen = all->seen,
                                                    .received_by = all->received_by,
                                                    .timeout_ms = all->timeout_ms};

@@ -20,10 +20,22 @@ const struct api_fault api_unknown_fault = {
     500, EXIT_INPUT_OUTPUT, "the node ended before it could tell whether the event was written",
     "start it again and look with `gossip log`"};
 
-const struct api_fault api_condition_fault = {
+static const struct api_fault unmet = {
     412, EXIT_CONFLICT,
     BATCH_UNMET ": the key has changed, or has a value already; nothing was written",
     "read it again at this node"};
+
+static const struct api_fault unjudged = {
+    503, EXIT_TIMED_OUT,
+    "the node still lacks its values, so it cannot judge the condition; nothing was written",
+    "try again; `gossip status` says what the node waits for"};
+
+struct api_fault api_condition_fault(const struct api *api, int error)
+{
+    if (error == GOSSIP_ERR_STALE)
+        return unmet;
+    return error == GOSSIP_ERR_NOT_FOUND ? unjudged : api_publish_fault(api, error);
+}
 
 struct api_fault api_size_fault(const struct api *api, char message[96])
 {
@@ -223,11 +235,14 @@ static bool read_condition(const struct api_request *request,
     if (!word)
         return true;
     publication->condition = publication->context ? GOSSIP_IF_UNCHANGED : GOSSIP_IF_ABSENT;
-    if (strcmp(word, publication->context ? "unchanged" : "absent") != 0)
+    if (strcmp(word, "never") == 0 && publication->deletes && !publication->context)
+        publication->condition = GOSSIP_NEVER;
+    if (publication->condition != GOSSIP_NEVER &&
+        strcmp(word, publication->context ? "unchanged" : "absent") != 0)
         misfit = "write if=unchanged with a context, or if=absent without one";
     else if (publication->seen || publication->fails_over)
         misfit = "leave out seen and failover";
-    else if (publication->deletes && !publication->context)
+    else if (publication->deletes && publication->condition == GOSSIP_IF_ABSENT)
         misfit = "a delete takes only if=unchanged, with a context";
     if (misfit)
         api_answer_error(response, 400, EXIT_USAGE,
@@ -238,7 +253,8 @@ static bool read_condition(const struct api_request *request,
 }
 
 /* Which arguments do not go together. Status 0: they all do. */
-static struct api_fault misfit_of(const struct gossip_publication *publication, bool has_lines)
+static struct api_fault misfit_of(const struct gossip_publication *publication, bool has_lines,
+                                  bool is_conditional)
 {
     if (has_lines && publication->once)
         return (struct api_fault){400, EXIT_USAGE, "a key is for one event, not for lines",
@@ -249,10 +265,14 @@ static struct api_fault misfit_of(const struct gossip_publication *publication, 
                                   publication->key ? "once has 1 to 64 bytes"
                                                    : "a key has 1 to 64 bytes",
                                   "choose a shorter one, such as a random number"};
-    if (publication->timeout_ms > 0 && publication->received_by == 0)
-        return (struct api_fault){400, EXIT_USAGE,
-                                  "timeout_ms is the time for received_by; nothing was done",
-                                  "add received_by, or leave out timeout_ms"};
+    if (publication->timeout_ms > 0 && publication->received_by == 0 && !is_conditional)
+        return (struct api_fault){
+            400, EXIT_USAGE,
+            "timeout_ms is the time for received_by or a condition; nothing was done",
+            "add received_by, or leave out timeout_ms"};
+    if (publication->complete && !is_conditional)
+        return (struct api_fault){400, EXIT_USAGE, "complete is for a condition; nothing was done",
+                                  "add a condition, or leave out complete"};
     if (publication->deletes && publication->data_size > 0)
         return (struct api_fault){400, EXIT_USAGE, "a delete has no value", "leave out the body"};
     return (struct api_fault){0};
@@ -285,7 +305,7 @@ static void publish(struct api *api, const struct api_request *request,
                     const struct gossip_publication *publication, struct api_response *response)
 {
     bool has_lines = is_batch(request) || (!publication->key && api_is_set(request, "lines"));
-    struct api_fault misfit = misfit_of(publication, has_lines);
+    struct api_fault misfit = misfit_of(publication, has_lines, response->is_conditional);
     char message[96];
     uint64_t ticket = 0;
     int error;
@@ -341,7 +361,10 @@ void api_handle_publish(struct api *api, const struct api_request *request,
     publication.received_by = api_number(request, "received_by", 0);
     if (api_argument(request, "timeout_ms")) /* The library would take 0 for its default. */
         publication.timeout_ms = most(api_number(request, "timeout_ms", 0), 1);
+    publication.complete = strcmp(request->method, "POST") != 0 && api_is_set(request, "complete");
+    host_begin_request(api->options.gossip);
     if (is_batch(request)) {
+        response->is_conditional = api_is_set(request, "conditions");
         publish(api, request, &publication, response);
         return;
     }
@@ -379,32 +402,30 @@ static void answer_nameless(struct api_response *response)
                      "find it with `gossip log`");
 }
 
-bool api_result(struct api *api, const struct gossip_result *result, bool plain,
-                struct api_response *response)
+static void answer_result(struct api *api, const struct gossip_result *result, bool plain,
+                          struct api_response *response)
 {
     uint64_t received_by = response->received_by;
-    bool is_unmet = response->is_conditional && result->error == GOSSIP_ERR_STALE;
+    bool is_conditional = response->is_conditional;
     bool full = response->full;
     const struct names *names;
 
-    if (response->lines)
-        return api_lines_result(result, plain, response);
     *response = (struct api_response){0};
     if (result->error < 0 && result->error != GOSSIP_ERR_EXISTS &&
         result->error != GOSSIP_ERR_UNCONFIRMED) {
-        answer_fault(response,
-                     is_unmet ? api_condition_fault : api_publish_fault(api, result->error));
+        answer_fault(response, (is_conditional ? api_condition_fault
+                                               : api_publish_fault)(api, result->error));
         response->error = result->error;
-        return true;
+        return;
     }
     names = api_names(api, full, FOLD_NONE);
     if (!names) {
         answer_nameless(response);
-        return true;
+        return;
     }
     if (result->error == GOSSIP_ERR_EXISTS) {
         answer_other(response, names_get(names, result->dot.author), result->dot.seq);
-        return true;
+        return;
     }
     api_answer(response, true);
     api_add_written(api, names, result, received_by, 0, plain, response);
@@ -412,12 +433,22 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
         answer_nameless(response);
     else if (!plain || response->status != 200)
         response->type = API_JSON;
+}
+
+bool api_result(struct api *api, const struct gossip_result *result, bool plain,
+                struct api_response *response)
+{
+    if (response->lines)
+        return api_lines_result(result, plain, response);
+    answer_result(api, result, plain, response);
+    if (host_was_incomplete(api->options.gossip))
+        api_tell_incomplete(response);
     return true;
 }
 
 void api_abandon(struct api *api, const struct api_response *response)
 {
-    if (response->pending && response->received_by > 0)
+    if (response->pending && (response->received_by > 0 || response->is_conditional))
         unconfirmed_abandon(api->options.gossip, response->ticket, response->ticket_count);
 }
 

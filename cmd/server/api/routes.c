@@ -31,11 +31,14 @@
     RECEIVED
 #define RECEIVED \
     COUNT("received_by", "answer only when so many other members have saved it too"), \
-    TIMEOUT("how long to wait for them (10000)")
+    TIMEOUT("how long to wait for them (10000), and for the values that a condition needs")
+#define STRICT FLAG("complete", "never judge a condition while the node lacks its values")
 #define KEYED \
     NEEDED("key", "1 to 256 bytes of UTF-8"), \
     TEXT("context", "replace only the values that were shown with this context"), \
-    TEXT("if", "unchanged: only if the key still has that context; absent: only if it has no value"), \
+    TEXT("if", "unchanged: only if the key still has that context; absent: only if it has no value; " \
+               "never: a delete that only waits as a condition does, and looks up once"), \
+    STRICT, \
     COUNT("context_size", "the body has a context of this length, after a cursor"), \
     WRITING
 #define COMPLETE \
@@ -77,7 +80,7 @@ const struct route routes[] = {
      .parameters = TAKES(TYPED(TIME, "ttl_ms", "for lines without a ttl", GOSSIP_TTL_MAX_MS),
                          FLAG("conditions", "a fourth field may be if-absent, or if-match= and a context"),
                          FLAG("deletes", "a line with the value \\N deletes its key"),
-                         FLAG("check", "change nothing"), RECEIVED),
+                         FLAG("check", "change nothing"), STRICT, RECEIVED),
      .body = "lines of a key, a tab and a value; escape tabs, line ends and backslashes as in C",
      .form = ROUTE_LIST, .answer = "Written"},
     {ROUTE("POST", "/v1/values/get", "getMany", "The values of many keys."),
@@ -97,7 +100,7 @@ const struct route routes[] = {
                          FLAG("brief", "leave out the present values of a put or delete"), COMPLETE),
      .form = ROUTE_LIST,
      .answer = "{key:string,action:string,reason?:string,why?:string,now?:[Value],old?:[Value],"
-               "context:string}",
+               "same_as?:string,absent?:boolean,context:string}",
      .handle = api_handle_undo},
     {ROUTE("GET", "/v1/keys", "keys", "The keys that have a value."),
      FOR(READER), VALUES, SLOW,
@@ -119,7 +122,7 @@ const struct route routes[] = {
                "values:[Value],concurrent_delete?:boolean,context:string}",
      .other_type = API_EVENTS, .handle = api_handle_view},
     {ROUTE("GET", "/v1/log", "log", "Events, each after all that could have caused it."),
-     FOR(READER), SLOW,
+     FOR(READER), VALUES, SLOW,
      .parameters = TAKES(TEXT("since", "a point in time, or how long ago"),
                          TEXT("author", "nodes or authors, with commas between them"),
                          TEXT("key", "only puts and deletes of keys that begin with this"),
@@ -128,10 +131,10 @@ const struct route routes[] = {
                          TEXT("concurrent-with", "only what is concurrent with this event"),
                          TYPED(COUNT, "limit", "only the last so many", LOG_LIMIT_MAX),
                          FLAG("all", "also events that nodes write for themselves"),
-                         FLAG("contested", "the events that no longer count")),
+                         FLAG("contested", "the events that no longer count"), COMPLETE),
      .form = ROUTE_LIST, .answer = "Event", .handle = api_handle_log},
     {ROUTE("GET", "/v1/watch", "watch", "Events in the order of their delivery, without an end."),
-     FOR(READER), SLOW,
+     FOR(READER), VALUES, SLOW,
      .parameters = TAKES(TEXT("after", "a cursor, an event, or now"),
                          FLAG("strict", "answer 410 if events after that are pruned"),
                          COUNT("count", "end after so many"),
@@ -140,7 +143,7 @@ const struct route routes[] = {
                          FLAG("all", "also events that nodes write for themselves"),
                          FLAG("cursors", "in text, the cursor before each line"),
                          FLAG("heartbeat", "a line passed at least every 15 s"),
-                         FLAG("senders", "the address that brought each event")),
+                         FLAG("senders", "the address that brought each event"), COMPLETE),
      .form = ROUTE_LINES, .answer = "Event|Error|{passed:string}|{current:boolean}", .handle = api_handle_watch},
     {ROUTE("GET", "/v1/wait", "wait", "Answers once a condition is true."),
      FOR(READER), SLOW,
@@ -194,9 +197,9 @@ const struct route routes[] = {
      .parameters = TAKES(NEEDED("id", "the first digits of its id")),
      .form = ROUTE_BYTES, .handle = api_handle_proof_record},
     {ROUTE("GET", "/v1/export", "export", "An archive of events."),
-     SLOW,
+     VALUES, SLOW,
      .parameters = TAKES(TEXT("author", "only those of this node or author"),
-                         FLAG("unsigned", "in the form that versions before 0.3.0 read")),
+                         FLAG("unsigned", "in the form that versions before 0.3.0 read"), COMPLETE),
      .form = ROUTE_BYTES, .handle = api_handle_export},
     {ROUTE("POST", "/v1/backup", "beginBackup", "Starts a backup."),
      .parameters = TAKES(NEEDED("file", "an absolute path that does not exist")),

@@ -101,6 +101,9 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
 void api_tell_completeness(struct api *api, const struct api_request *request,
                            struct api_response *response);
 
+/* Adds to the response that the node lacked its values. */
+void api_tell_incomplete(struct api_response *response);
+
 /* Whether the request asks for one array of JSON; and turns the lines of an answer into that. */
 bool api_wants_array(const struct api_request *request);
 void api_make_array(struct api_response *response);
@@ -242,10 +245,10 @@ struct api_fault {
 
 /* The fault of an event whose result has not come when the node ends. */
 extern const struct api_fault api_unknown_fault;
-extern const struct api_fault api_condition_fault; /* For STALE, if the write had a condition. */
 
 /* How to answer an error of gossip_publish() or of its result. */
 struct api_fault api_publish_fault(const struct api *api, int error);
+struct api_fault api_condition_fault(const struct api *api, int error); /* If it had a condition. */
 
 /* How to answer LIMIT from gossip_publish_with() itself. */
 struct api_fault api_queue_fault(struct api *api, uint64_t received_by);

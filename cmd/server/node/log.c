@@ -423,6 +423,9 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
     case GOSSIP_NOTICE_TTL_DAMAGED:
         return "the store is damaged, so a ttl is not kept here: stop the node, and run `gossip "
                "recover`";
+    case GOSSIP_NOTICE_INCOMPLETE:
+        return "a condition was judged without the cluster's values, so the key may get a "
+               "conflict; write with --complete to prevent that";
     case GOSSIP_NOTICE_CLOCK_JUMPED:
         return "if the clock is wrong, set it within an hour: then pruning by age goes on";
     case GOSSIP_NOTICE_NAMESAKE:

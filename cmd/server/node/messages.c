@@ -65,6 +65,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_CLOCK_JUMPED] = {"clock-jumped", LEVEL_WARN, &few, BIT(AHEAD_MS) | BIT(NEXT), 0},
     [MESSAGE_EXPIRED] = {"expired", LEVEL_INFO, &few, BIT(COUNT), 0},
     [MESSAGE_TTL_DAMAGED] = {"ttl-damaged", LEVEL_ERROR, &all, BIT(NEXT), 0},
+    [MESSAGE_INCOMPLETE] = {"incomplete", LEVEL_WARN, &few, BIT(VALUE) | BIT(NEXT), BIT(DOT)},
     [MESSAGE_NO_MEMORY] = {"no-memory", LEVEL_WARN, &few, 0, 0},
     [MESSAGE_STORE_SET_BACK] = {"store-set-back", LEVEL_WARN, &all, BIT(EVIDENCE),
                                 BIT(DOT) | BIT(NEXT)},

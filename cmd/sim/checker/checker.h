@@ -280,9 +280,11 @@ void checker_received(struct checker *checker, unsigned node, struct gossip_dot 
 bool checker_holds_seen(struct checker *checker, unsigned node,
                         const struct gossip_publication *publication);
 
-/* A publication has ended with an error. held_seen: checker_holds_seen() when it was asked for. */
+/* A publication has ended with an error. held_seen: checker_holds_seen() when it was asked for,
+ * which was waited_ms ago. */
 void checker_refused(struct checker *checker, unsigned node,
-                     const struct gossip_publication *publication, int error, bool held_seen);
+                     const struct gossip_publication *publication, int error, bool held_seen,
+                     uint64_t waited_ms);
 
 /* Reads values, which node has just opened for query, to their end, and compares them and their
  * contexts with the record. Returns the node's error, if any. */

@@ -403,7 +403,8 @@ static bool may_have_changed(struct checker *checker, unsigned number,
 }
 
 void checker_refused(struct checker *checker, unsigned number,
-                     const struct gossip_publication *publication, int error, bool held_seen)
+                     const struct gossip_publication *publication, int error, bool held_seen,
+                     uint64_t waited_ms)
 {
     bool is_conditional = publication->condition != GOSSIP_ALWAYS;
     bool needs_index =
@@ -414,7 +415,11 @@ void checker_refused(struct checker *checker, unsigned number,
     switch (error) {
     case GOSSIP_ERR_NOT_FOUND:
         checker->stats.refused_early++;
-        has_reason = !held_seen;
+        /* A condition gives up only at its limit, or after a minute in which nothing has come. */
+        has_reason =
+            is_conditional
+                ? waited_ms >= (publication->timeout_ms > 0 ? publication->timeout_ms : 60000)
+                : !held_seen;
         break;
     case GOSSIP_ERR_STALE:
         checker->stats.refused_stale++;

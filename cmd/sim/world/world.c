@@ -417,11 +417,14 @@ static void take_results(struct world_node *node)
                            asked->publication.data_size);
         else if (world_checker_of(node) != NULL)
             checker_refused(world->checker, node->number, &asked->publication, result.error,
-                            asked->held_seen);
+                            asked->held_seen, handle_now_ms(node->gossip) - asked->asked_ms);
         if (world_checker_of(node) != NULL && result.error == GOSSIP_OK &&
             asked->publication.received_by > 0)
             checker_received(world->checker, node->number, result.dot,
                              asked->publication.received_by);
+        node->judged += asked->publication.condition != GOSSIP_ALWAYS &&
+                        (result.error == GOSSIP_ERR_STALE ||
+                         (result.error == GOSSIP_OK && asked->publication.received_by == 0));
         node->last_result = result;
         world_drop_asked(node);
         if (world->listener != NULL)
@@ -794,6 +797,8 @@ static struct publication_asked *copy_publication(const struct gossip_publicatio
                                                      .context = asked->context,
                                                      .ttl_ms = given->ttl_ms,
                                                      .condition = given->condition,
+                                                     .complete = given->complete,
+                                                     .timeout_ms = given->timeout_ms,
                                                      .received_by = given->received_by};
     return asked;
 }
@@ -842,6 +847,7 @@ bool world_publish_with(struct world *world, unsigned number,
         return false;
     asked = copy_publication(publication);
     asked->ticket = ticket;
+    asked->asked_ms = handle_now_ms(node->gossip);
     asked->held_seen =
         world_checker_of(node) != NULL && checker_holds_seen(world->checker, number, publication);
     append_asked(node, asked);

@@ -45,7 +45,8 @@ struct publication_asked {
     char *key;
     char *seen;
     char *context;
-    bool held_seen; /* As checker_refused() needs it. */
+    uint64_t asked_ms; /* By the node's clock. */
+    bool held_seen;    /* As checker_refused() needs it. */
     uint8_t payload[];
 };
 
@@ -142,7 +143,9 @@ struct world_node {
     struct publication_asked *asked_first;
     struct publication_asked *asked_last;
     struct gossip_result last_result;
-    int end_error; /* Why its last process ended by itself; GOSSIP_OK: it did not. */
+    uint64_t judged; /* Results of conditions. Those that wait for receipts come late, and do not
+                        count. */
+    int end_error;   /* Why its last process ended by itself; GOSSIP_OK: it did not. */
     char end_reason[96];
     struct virtual_vfs *vfs; /* Of its program; NULL: that has never started. */
     bool has_program;        /* Which runs now. */

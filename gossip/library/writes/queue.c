@@ -62,11 +62,13 @@ static size_t bytes_of(const struct publication *publication)
 static bool condition_fits(const struct gossip_publication *given)
 {
     if (given->condition == GOSSIP_ALWAYS)
-        return true;
+        return given->complete == 0;
     if (given->key == NULL || given->seen != NULL || given->fails_over)
         return false;
     if (given->condition == GOSSIP_IF_ABSENT)
         return given->context == NULL && !given->deletes;
+    if (given->condition == GOSSIP_NEVER)
+        return given->context == NULL && given->deletes;
     return given->condition == GOSSIP_IF_UNCHANGED && given->context != NULL;
 }
 
@@ -107,6 +109,8 @@ static int read_terms(const struct gossip *gossip, const struct gossip_publicati
                                     .ttl_ms = given->ttl_ms,
                                     .fails_over = given->fails_over,
                                     .is_conditional = given->condition != GOSSIP_ALWAYS,
+                                    .never_holds = given->condition == GOSSIP_NEVER,
+                                    .needs_values = given->complete != 0,
                                     .has_seen = given->seen != NULL,
                                     .has_context = given->context != NULL};
     publication->terms = terms;
@@ -169,10 +173,16 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
     *publication =
         (struct publication){.requester = gossip->requester,
                              .share = gossip->share,
+                             .request = gossip->request,
+                             .due_ms = UINT64_MAX,
                              .received_by = given->received_by,
                              .timeout_ms = given->timeout_ms > 0 ? given->timeout_ms : TIMEOUT_MS,
                              .size = given->data_size,
                              .once_size = given->once_size};
+    if (given->condition != GOSSIP_ALWAYS)
+        publication->asked_ms = handle_now_ms(gossip);
+    if (given->condition != GOSSIP_ALWAYS && given->timeout_ms > 0)
+        publication->due_ms = publication->asked_ms + given->timeout_ms;
     if (given->key != NULL || given->seen != NULL || leaves)
         error = read_terms(gossip, given, publication);
     if (error >= 0 && leaves)
@@ -309,6 +319,16 @@ void queue_hand_out(struct gossip *gossip, struct publication *publication)
     results->last = publication;
 }
 
+void queue_refuse(struct gossip *gossip, struct publication *before,
+                  struct publication *publication, int error)
+{
+    if (gossip->next == publication)
+        gossip->next = publication->next;
+    take_out(gossip, before, publication);
+    publication->result.error = error;
+    queue_hand_out(gossip, publication);
+}
+
 bool queue_begin_next(struct gossip *gossip)
 {
     struct publication *next = gossip->next;
@@ -318,10 +338,7 @@ bool queue_begin_next(struct gossip *gossip)
         return true;
     for (struct publication *at = gossip->first; at != next; at = at->next)
         before = at;
-    gossip->next = next->next;
-    take_out(gossip, before, next);
-    next->result.error = GOSSIP_ERR_STOPPED;
-    queue_hand_out(gossip, next);
+    queue_refuse(gossip, before, next, GOSSIP_ERR_STOPPED);
     return false;
 }
 
@@ -337,6 +354,14 @@ void queue_finish_first(struct gossip *gossip, const struct gossip_result *resul
         return;
     }
     publication->result = *result;
+    publication->was_incomplete &=
+        !result->repeated && (result->error == GOSSIP_OK || result->error == GOSSIP_ERR_STALE);
+    if (publication->was_incomplete)
+        notice_push_text(gossip,
+                         &(struct gossip_notice){.kind = GOSSIP_NOTICE_INCOMPLETE,
+                                                 .dot = result->dot,
+                                                 .number = result->ticket},
+                         publication->terms->key);
     if (result->error < 0 || publication->received_by == 0) {
         queue_hand_out(gossip, publication);
         return;
@@ -363,6 +388,7 @@ int queue_pop_result(struct gossip *gossip, enum requester requester,
         return 0;
     if (ret_result != NULL)
         *ret_result = first->result;
+    gossip->was_incomplete = first->was_incomplete;
     results->first = first->next;
     if (results->first == NULL)
         results->last = NULL;

@@ -22,11 +22,16 @@ struct publication {
     struct publish_terms *terms; /* NULL: a plain event. */
     enum requester requester;
     unsigned share;                /* As of host_serve(). */
+    uint64_t request;              /* As of host_begin_request(); 0: it is the program's. */
     struct completion *completion; /* Of a post; else NULL. */
     uint64_t received_by;          /* As in struct gossip_publication. */
     bool follows_leaving; /* It was asked for after gossip_leave(), and so writes nothing. */
     uint64_t timeout_ms;
-    uint64_t due_ms; /* Once it is saved: the end of that time. */
+    uint64_t asked_ms;
+    /* The end of that time: for its condition, UINT64_MAX if the caller has given none; and once it
+     * is saved, for the receipts. */
+    uint64_t due_ms;
+    bool was_incomplete; /* Its condition was judged while the node lacked its values. */
     size_t size;
     size_t once_size;  /* 0: it has no once key. */
     uint8_t payload[]; /* Followed by the once key. */
@@ -42,6 +47,11 @@ bool queue_awaits_mending(const struct gossip *gossip);
  * those before it. */
 bool queue_can_overtake(const struct gossip *gossip);
 void queue_overtake(struct gossip *gossip);
+
+/* Gives the result error to a publication that is in no batch. before is the one in front of it, or
+ * NULL. */
+void queue_refuse(struct gossip *gossip, struct publication *before,
+                  struct publication *publication, int error);
 
 /* Turns the first publication into its result. */
 void queue_finish_first(struct gossip *gossip, const struct gossip_result *result);

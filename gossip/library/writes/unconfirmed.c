@@ -42,7 +42,7 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count)
         for (struct publication *at = lists[i]; at != NULL; at = at->next)
             if (at->result.ticket - ticket < count)
                 at->timeout_ms = at->due_ms = 0;
-    gossip->unconfirmed.due_ms = 0;
+    gossip->unconfirmed.due_ms = gossip->conditions.due_ms = 0;
 }
 
 void unconfirmed_settle(struct gossip *gossip, bool gives_up)

@@ -1,0 +1,30 @@
+/*
+ * Conditional writes that wait in the queue until the node has its values. sync/readiness.h says
+ * when a condition may be judged. This module lets the writes of other clients pass, and ends a
+ * wait that takes too long.
+ */
+#ifndef GOSSIP_CONDITIONS_H
+#define GOSSIP_CONDITIONS_H
+
+#include "gossip/gossip.h"
+
+struct publication;
+
+struct conditions {
+    uint64_t ticket;   /* The last one that conditions_sort() has seen. */
+    uint64_t due_ms;   /* When a wait may end by time. */
+    uint64_t progress; /* A number that changes while events or a floor arrive, */
+    uint64_t moved_ms; /* and when it last did. */
+};
+
+/* Whether publication must wait for the node's values. */
+bool conditions_hold_back(const struct gossip *gossip, const struct publication *publication);
+
+/* Call this before each batch. It moves the writes that must wait to the end of the queue, with the
+ * later writes of their clients. */
+void conditions_sort(struct gossip *gossip);
+
+/* When to call that at the latest; UINT64_MAX: there is no need. */
+uint64_t conditions_deadline_ms(const struct gossip *gossip);
+
+#endif

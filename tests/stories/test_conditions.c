@@ -1,0 +1,203 @@
+/*
+ * Conditional writes at nodes that lack their values.
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "gossip/library/host.h"
+
+enum { OLD, NEW };
+enum { ALONE_MS = 10000, STALL_MS = 60000, RESULTS_MAX = 4 };
+
+/* What the node NEW has answered. */
+static struct {
+    int errors[RESULTS_MAX];
+    size_t count;
+} results;
+
+static void note_result(void *context, unsigned node, const struct gossip_result *result)
+{
+    (void)context;
+    if (node == NEW && results.count < RESULTS_MAX)
+        results.errors[results.count++] = result->error;
+}
+
+static bool has_no_write_left(struct world *world)
+{
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        if (world_asked(world, i) > 0)
+            return false;
+    }
+    return true;
+}
+
+static void set_default(struct world *world, unsigned node, const char *key, bool complete,
+                        uint64_t timeout_ms)
+{
+    struct gossip_publication put = story_put_of("off", NULL);
+
+    put.key = key;
+    put.condition = GOSSIP_IF_ABSENT;
+    put.complete = complete;
+    put.timeout_ms = timeout_ms;
+    assert_true(world_publish_with(world, node, &put));
+}
+
+/* Writes so many values of 200 bytes at OLD, and last the key. */
+static void fill(struct world *world, unsigned count)
+{
+    char value[201] = "";
+    char key[16];
+
+    memset(value, 'v', sizeof(value) - 1);
+    for (unsigned i = 0; i < count; i++) {
+        struct gossip_publication put = story_put_of(value, NULL);
+
+        snprintf(key, sizeof(key), "k%u", i);
+        put.key = key;
+        assert_true(world_publish_with(world, OLD, &put));
+    }
+    assert_true(world_run_until(world, has_no_write_left, STORY_MINUTE_MS));
+    story_puts(world, OLD, "on");
+}
+
+/* NEW has just been started. */
+static struct world *begin(struct story *story, unsigned values)
+{
+    struct world *world = story_begin(story, 1);
+
+    fill(world, values);
+    assert_int_equal(world_add(world), NEW);
+    results.count = 0;
+    world_set_listener(world, note_result, NULL);
+    return world;
+}
+
+/* The values need longer than both the wait for a peer and the patience with a stall. */
+static void condition_waits_while_values_come(struct story *story)
+{
+    struct world *world = begin(story, 600);
+    uint64_t began_ms = world_now(world);
+
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = 20, .bandwidth = 1500, .queue_size = 4000});
+    set_default(world, NEW, STORY_KEY, false, 0);
+    assert_true(world_publish(world, NEW, "later", 5));
+    set_default(world, NEW, "nobody's", false, 0);
+    assert_true(world_run_until(world, has_no_write_left, STORY_HOUR_MS));
+    assert_true(world_now(world) - began_ms > STALL_MS);
+    assert_int_equal(results.count, 3);
+    assert_int_equal(results.errors[0], GOSSIP_ERR_STALE);
+    assert_int_equal(results.errors[1], GOSSIP_OK);
+    assert_int_equal(results.errors[2], GOSSIP_OK);
+    assert_string_equal(story_values(world, NEW), "on");
+    story_end(story);
+}
+LONG_STORY(condition_waits_while_values_come, 2)
+
+static void cut_off_node_ends_each_wait(struct story *story)
+{
+    static const struct {
+        bool complete;
+        uint64_t timeout_ms;
+        uint64_t end_ms;
+        int error;
+    } rows[] = {
+        {false, 0, ALONE_MS, GOSSIP_OK},
+        {false, 30000, ALONE_MS, GOSSIP_OK},
+        {false, 2000, 2000, GOSSIP_ERR_NOT_FOUND},
+        {true, 0, STALL_MS, GOSSIP_ERR_NOT_FOUND},
+        {true, 90000, 90000, GOSSIP_ERR_NOT_FOUND},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct world *world = begin(story, 0);
+
+        world_isolate(world, NEW);
+        set_default(world, NEW, STORY_KEY, rows[i].complete, rows[i].timeout_ms);
+        world_run(world, rows[i].end_ms - 100);
+        assert_int_equal(results.count, 0);
+        world_run(world, 200);
+        assert_int_equal(results.count, 1);
+        assert_int_equal(results.errors[0], rows[i].error);
+        assert_string_equal(story_values(world, NEW), rows[i].error == GOSSIP_OK ? "off" : "");
+        story_end(story);
+    }
+}
+LONG_STORY(cut_off_node_ends_each_wait, 2)
+
+static void peer_dies_while_values_come(struct story *story)
+{
+    struct world *world = begin(story, 600);
+
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = 20, .bandwidth = 1500, .queue_size = 4000});
+    set_default(world, NEW, STORY_KEY, false, 0);
+    world_run(world, 2 * ALONE_MS);
+    world_kill(world, OLD, VIRTUAL_DAMAGE_NONE);
+    world_run(world, ALONE_MS / 2);
+    assert_int_equal(results.count, 0);
+    assert_true(world_run_until(world, has_no_write_left, STALL_MS));
+    assert_int_equal(results.errors[0], GOSSIP_OK);
+    story_end(story);
+}
+LONG_STORY(peer_dies_while_values_come, 2)
+
+static void restarted_node_waits(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+
+    world_stop(world, NEW);
+    fill(world, 500);
+    world_start(world, NEW);
+    set_default(world, NEW, STORY_KEY, false, 0);
+    assert_true(world_run_until(world, has_no_write_left, STORY_MINUTE_MS));
+    assert_int_equal(world_last_result(world, NEW).error, GOSSIP_ERR_STALE);
+    story_end(story);
+}
+LONG_STORY(restarted_node_waits, 4)
+
+static void ten_new_nodes_change_no_value(struct story *story)
+{
+    enum { KEYS = 20000, NEW_NODES = 10 };
+    struct world *world = story_begin_with(
+        story, 1, &(struct world_options){.nodes_max = 1 + NEW_NODES, .unchecked = true});
+    char key[16];
+
+    fill(world, KEYS);
+    for (unsigned i = 0; i < NEW_NODES; i++) {
+        snprintf(key, sizeof(key), "k%u", KEYS - 1 - i * (KEYS / NEW_NODES));
+        set_default(world, world_add(world), key, false, 0);
+    }
+    assert_true(world_run_until(world, has_no_write_left, STORY_HOUR_MS));
+    for (unsigned i = 1; i <= NEW_NODES; i++)
+        assert_int_equal(world_last_result(world, i).error, GOSSIP_ERR_STALE);
+    story_end(story);
+}
+
+static void test_ten_new_nodes_change_no_value(void **state)
+{
+    (void)state;
+    story_tell_over(ten_new_nodes_change_no_value, WORLD_MEMORY, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(condition_waits_while_values_come), STORY_TEST(cut_off_node_ends_each_wait),
+        STORY_TEST(peer_dies_while_values_come),       STORY_TEST(restarted_node_waits),
+        STORY_TEST(ten_new_nodes_change_no_value),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
