@@ -134,6 +134,19 @@ void json_open_value(struct text *text, const char *field, const struct names *n
     put_data(text, value->data, value->data_size);
 }
 
+void json_put_read_values(struct text *text, const char *field, const struct json_values *values)
+{
+    json_open_list(text, field);
+    for (size_t i = 0; i < values->count; i++) {
+        json_open(text, NULL);
+        json_put_string(text, "dot", values->items[i].dot);
+        json_put_string(text, "time", values->items[i].time);
+        put_data(text, values->items[i].data, values->items[i].size);
+        json_close(text);
+    }
+    json_close_list(text);
+}
+
 static void put_written(struct text *text, const char *field, const struct names *names,
                         const struct gossip_value *value)
 {

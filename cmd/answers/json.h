@@ -63,7 +63,9 @@ void json_values_clear(struct json_values *values);
 /* A line of GET /v1/undo. */
 struct json_step {
     char *action;
-    char *why; /* NULL for a put or a delete. */
+    char *why;     /* NULL for a put or a delete. */
+    char *same_as; /* Another write that has done the same as the range; or NULL. */
+    bool is_absent;
     struct json_values now;
     struct json_values old; /* With the key and its context. */
 };
@@ -71,6 +73,13 @@ struct json_step {
 /* Returns false if the line is not valid, or without memory. Clear ret_step in either case. */
 bool json_read_step(const char *data, size_t size, struct json_step *ret_step);
 void json_step_clear(struct json_step *step);
+
+/* Reads a line of a key's history, as one value whose data is NULL for a delete. Returns false if
+ * it is not valid, or without memory. Clear ret_values in either case. */
+bool json_read_version(const char *data, size_t size, struct json_values *ret_values);
+
+/* Adds values that were read as a list, with their events and data. */
+void json_put_read_values(struct text *text, const char *field, const struct json_values *values);
 
 #define JSON_NO_ROW                                                                                \
     "this is no whole line of `gossip view --json`, and no key with a value; write one such as "   \

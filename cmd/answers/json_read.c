@@ -286,6 +286,8 @@ bool json_read_step(const char *data, size_t size, struct json_step *ret_step)
     struct json_step step = {
         .action = copy_string(object, "action"),
         .why = copy_string(object, "why"),
+        .same_as = copy_string(object, "same_as"),
+        .is_absent = json_is_true(json_object_get(object, "absent")),
         .old = {.key = copy_string(object, "key"), .context = copy_string(object, "context")}};
     bool is_whole = step.action && step.old.key && step.old.context &&
                     read_list(json_object_get(object, "now"), &step.now) &&
@@ -300,9 +302,22 @@ void json_step_clear(struct json_step *step)
 {
     free(step->action);
     free(step->why);
+    free(step->same_as);
     json_values_clear(&step->now);
     json_values_clear(&step->old);
     *step = (struct json_step){0};
+}
+
+bool json_read_version(const char *data, size_t size, struct json_values *ret_values)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    struct json_value *value = calloc(1, sizeof(*value));
+    bool is_whole = value && (read_value(object, value) ||
+                              (value->dot && json_is_true(json_object_get(object, "deleted"))));
+
+    json_decref(object);
+    *ret_values = (struct json_values){.items = value, .count = value != NULL};
+    return is_whole;
 }
 
 bool json_read_values(const char *data, size_t size, struct json_values *ret_values)

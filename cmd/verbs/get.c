@@ -86,6 +86,7 @@ struct get_options {
     struct ask question;
     bool newest;
     bool history;
+    const char *event;
 };
 
 struct printing {
@@ -121,6 +122,50 @@ static enum exit_code show_history(const struct command_line *line, struct ask q
     return EXIT_NO;
 }
 
+struct search {
+    const char *event;
+    struct json_values found; /* Empty until its line has come. */
+};
+
+static bool take_version(void *taker, const char *line, size_t size)
+{
+    struct search *search = taker;
+    struct json_values version;
+    bool is_read;
+
+    if (search->found.count > 0)
+        return true;
+    is_read = json_read_version(line, size, &version);
+    if (is_read && strcmp(version.items[0].dot, search->event) == 0)
+        search->found = version;
+    else
+        json_values_clear(&version);
+    return is_read;
+}
+
+static enum exit_code show_version(const struct command_line *line, struct ask question,
+                                   const char *event)
+{
+    struct search search = {.event = event};
+    const struct json_value *version;
+    enum exit_code code;
+
+    question.method = "GET";
+    question.path = "/v1/history";
+    ask_add(&question, "key", line->arguments[0]);
+    code = keyed_ask_lines(question, line->directory, take_version, &search);
+    version = search.found.items;
+    if (code == EXIT_OK && version && version->data) {
+        code = keyed_print_value(version->data, version->size);
+    } else if (code == EXIT_OK) {
+        complain("%s is %s; `gossip get --history` lists the key's versions, with their names",
+                 event, version ? "a delete, and has no value" : "no stored write of this key");
+        code = EXIT_NO;
+    }
+    json_values_clear(&search.found);
+    return code;
+}
+
 static enum exit_code run_get(struct command_line *line)
 {
     struct get_options options = {.question = {.files = true, .retry_ms = ASK_RETRY_MS}};
@@ -130,10 +175,15 @@ static enum exit_code run_get(struct command_line *line)
 
     if (command_line_read(line, &options) && options.history && options.newest)
         command_line_refuse(line, "give either --history or --newest");
+    if (!line->ended && options.event && (options.history || options.newest || line->json))
+        command_line_refuse(
+            line, "--event prints one value as it is; leave out --history, --newest and --json");
     if (!command_line_check_arguments(line, 1, 1) ||
         (!options.question.backup && !command_line_check_directory(line)) ||
         !keyed_check(line, line->arguments[0]))
         return line->code;
+    if (options.event)
+        return show_version(line, options.question, options.event);
     if (options.history)
         return show_history(line, options.question);
     ask_add_number(&options.question, "newest", options.newest);
@@ -154,6 +204,12 @@ static const struct command_option get_options[] = {
      .since = 5,
      .text = "list the key's stored puts and deletes, the last first, with their names for `gossip "
              "undo`"},
+    {.name = "event",
+     OPTION_TEXT(struct get_options, event),
+     .since = 6,
+     .value = "EVENT",
+     .offers = OFFER_DOT,
+     .text = "print the value that this event has put, also an old one; --history shows the names"},
     ASK_BACKUP_OPTION(struct get_options),
     ASK_COMPLETE_OPTION(struct get_options),
     KEYED_TIMEOUT_OPTION(struct get_options,
@@ -167,7 +223,7 @@ const struct command command_get = {
     .offers = OFFER_KEY,
     .takes_text = true,
     .summary = "print the value of a key, or all if they conflict",
-    .usage = "[--dir D] [--newest | --history] [--backup FILE] [OPTION]... KEY",
+    .usage = "[--dir D] [--newest | --history | --event EVENT] [OPTION]... KEY",
     .text =
         "Prints the value of KEY, byte for byte; on a terminal, control characters are escaped.\n"
         "Works on a running and on a stopped node.\n",
@@ -183,6 +239,7 @@ const struct command command_get = {
     .options = get_options,
     .examples = "  gossip get --dir n1 cart/ann\n"
                 "  gossip get --dir n1 --history price/pen\n"
+                "  gossip get --dir n1 --event n1:2 photo > old.jpg\n"
                 "  gossip get --dir n1 --newest photo > photo.jpg\n"
                 "  gossip get --dir n1 --json cart/ann | jq -r .context\n",
     .run = run_get,

@@ -14,7 +14,16 @@
 
 enum { PRINTED_AT_ONCE = 65536 };
 
-#define STALE "it was written while undo ran"
+#define STALE   "it was written while undo ran"
+#define STOPPED "undo has stopped, and may not be able to plan this again"
+
+/* A write of the plan. */
+struct planned {
+    struct json_values old; /* With the key and its context. */
+    /* The key had no value. Pruning its deletes changes its context, although nobody writes. */
+    bool may_be_absent;
+    bool is_done; /* It is written, or printed. */
+};
 
 struct undoing {
     struct ask question;
@@ -22,7 +31,8 @@ struct undoing {
     bool writes;
     bool json;
 
-    struct json_values *plan; /* With --yes: each key with its context, and its old value if any. */
+    const char *range;
+    struct planned *plan; /* Only with --yes. */
     size_t count;
     size_t capacity;
     uint64_t planned;
@@ -55,6 +65,8 @@ static void add_step(struct text *text, const struct json_step *step)
             preview_add_values(text, &step->old, true);
         }
     }
+    if (step->same_as && !step->why)
+        text_print(text, "; %s did the same later, and is undone too", step->same_as);
     text_add(text, "\n");
 }
 
@@ -69,16 +81,17 @@ static void note_step(struct undoing *undoing, struct json_step *step, const cha
     undoing->planned += is_write;
     undoing->skipped += is_skipped;
     undoing->refused += is_refused;
+    if (!undoing->writes || is_refused || (is_write && step->same_as)) {
+        if (undoing->json)
+            text_print(&undoing->lines, "%s\n", line);
+        else
+            add_step(&undoing->lines, step);
+    }
     if (undoing->writes && is_write) {
-        *ROOM_ADD(undoing->plan, undoing->count, undoing->capacity) = step->old;
+        *ROOM_ADD(undoing->plan, undoing->count, undoing->capacity) =
+            (struct planned){.old = step->old, .may_be_absent = step->is_absent};
         step->old = (struct json_values){0};
     }
-    if (undoing->writes && !is_refused)
-        return;
-    if (undoing->json)
-        text_print(&undoing->lines, "%s\n", line);
-    else
-        add_step(&undoing->lines, step);
     if (undoing->lines.size >= PRINTED_AT_ONCE)
         print_lines(undoing);
 }
@@ -94,58 +107,111 @@ static bool take_step(void *undoing, const char *line, size_t size)
     return is_read;
 }
 
-static enum exit_code take_result(void *taker, const struct batcher_result *result)
+/* Prints the whole old value, because the node may have pruned it by now. */
+static void give_up(struct undoing *undoing, struct planned *planned, const char *reason,
+                    const char *why)
 {
-    struct undoing *undoing = taker;
+    const struct json_values *old = &planned->old;
     struct text *lines = &undoing->lines;
 
-    if (result->dot) {
-        undo_hint_note(&undoing->hint, result->key, result->dot);
-        ticker_count("keys", ++undoing->written, undoing->planned);
-        return EXIT_OK;
-    }
+    planned->is_done = true;
     undoing->refused++;
     if (undoing->json) {
         json_open(lines, NULL);
-        json_put_string(lines, "key", result->key);
+        json_put_string(lines, "key", old->key);
         json_put_string(lines, "action", "refuse");
-        json_put_string(lines, "reason", "stale");
-        json_put_string(lines, "why", STALE);
+        json_put_read_values(lines, "old", old);
+        json_put_string(lines, "reason", reason);
+        json_put_string(lines, "why", why);
         json_close_line(lines);
     } else {
-        preview_begin_line(lines, "stale", result->key);
-        text_add(lines, STALE "\n");
+        preview_begin_line(lines, reason, old->key);
+        text_print(lines, "%s%s", why, old->count > 0 ? "; before " : "");
+        if (old->count > 0)
+            text_add_escaped(lines, old->items[0].data, old->items[0].size, TEXT_ESCAPE_TERMINAL);
+        text_add(lines, "\n");
     }
+    if (lines->size >= PRINTED_AT_ONCE)
+        print_lines(undoing);
+}
+
+static enum exit_code take_result(void *taker, const struct batcher_result *result)
+{
+    struct undoing *undoing = taker;
+    struct planned *planned = &undoing->plan[result->tag];
+
+    if (result->dot) {
+        planned->is_done = true;
+        undo_hint_note(&undoing->hint, result->key, result->dot);
+        ticker_count("keys", ++undoing->written, undoing->planned);
+    } else if (!planned->may_be_absent) {
+        give_up(undoing, planned, "stale", STALE);
+    }
+    planned->may_be_absent = false;
     return EXIT_OK;
+}
+
+/* Sends the writes that are not done, with this condition. */
+static enum exit_code send_writes(struct undoing *undoing, struct batcher *batcher,
+                                  enum gossip_condition condition)
+{
+    enum exit_code code = EXIT_OK;
+
+    for (size_t i = 0; i < undoing->count && code == EXIT_OK; i++) {
+        const struct json_values *old = &undoing->plan[i].old;
+        struct batch_row row = batcher_row_of(old, 0);
+
+        row.context = condition == GOSSIP_IF_UNCHANGED ? old->context : NULL;
+        row.condition = condition;
+        if (!undoing->plan[i].is_done)
+            code = batcher_add(batcher, &row, i);
+    }
+    return code == EXIT_OK ? batcher_flush(batcher) : code;
+}
+
+/* Whether a second run would find the range. This asks for the plan of one key. */
+static bool can_plan_again(const struct undoing *undoing, const char *directory)
+{
+    struct text answer = {0};
+    char ignored[64];
+    enum exit_code code;
+
+    complain_into(ignored, sizeof(ignored));
+    code = ask(
+        &(struct ask){.method = "GET",
+                      .path = "/v1/undo",
+                      .arguments = {{"range", undoing->range}, {"key", undoing->plan[0].old.key}},
+                      .answer = &answer},
+        directory);
+    complain_into(NULL, 0);
+    text_clear(&answer);
+    return code == EXIT_OK;
 }
 
 static enum exit_code write_plan(struct undoing *undoing, const char *directory)
 {
     struct batcher batcher = {.directory = directory,
                               .question = {.retry_ms = undoing->question.retry_ms,
+                                           .has_limit = undoing->question.has_limit,
                                            .writes = true,
                                            .unsure = "more keys may be written"},
                               .take = take_result,
                               .taker = undoing};
-    enum exit_code code = EXIT_OK;
+    enum exit_code code = send_writes(undoing, &batcher, GOSSIP_IF_UNCHANGED);
     struct text key = {0};
 
-    for (size_t i = 0; i < undoing->count && code == EXIT_OK; i++) {
-        const struct json_values *old = &undoing->plan[i];
-        struct batch_row row = batcher_row_of(old, 0);
-
-        row.context = old->context;
-        row.condition = GOSSIP_IF_UNCHANGED;
-        code = batcher_add(&batcher, &row, i);
-    }
     if (code == EXIT_OK)
-        code = batcher_flush(&batcher);
+        code = send_writes(undoing, &batcher, GOSSIP_IF_ABSENT);
     if (code != EXIT_OK && batcher.failed_tag < undoing->count) {
-        text_add_quoted(&key, undoing->plan[batcher.failed_tag].key);
+        text_add_quoted(&key, undoing->plan[batcher.failed_tag].old.key);
         complain("undo: stopped at the key %s, with %" PRIu64
                  " of %zu written; repeat the command to go on, or narrow it with --key",
                  room_text(&key), undoing->written, undoing->count);
     }
+    if (code != EXIT_OK && !can_plan_again(undoing, directory))
+        for (size_t i = 0; i < undoing->count; i++)
+            if (!undoing->plan[i].is_done)
+                give_up(undoing, &undoing->plan[i], "stopped", STOPPED);
     text_clear(&key);
     batcher_clear(&batcher);
     return code;
@@ -211,13 +277,15 @@ static enum exit_code run(struct command_line *line)
     if (!command_line_read(line, &undoing) || !command_line_check(line, 1, 1))
         return line->code;
     undoing.json = line->json;
-    ask_add(&undoing.question, "range", line->arguments[0]);
+    undoing.range = line->arguments[0];
+    undoing.question.has_limit = command_line_has(line, "timeout");
+    ask_add(&undoing.question, "range", undoing.range);
     ask_add(&undoing.question, "key", undoing.prefix);
     ask_add_number(&undoing.question, "brief", undoing.writes);
     code = undo(&undoing, line->directory);
     undo_hint_finish(&undoing.hint, line->directory);
     for (size_t i = 0; i < undoing.count; i++)
-        json_values_clear(&undoing.plan[i]);
+        json_values_clear(&undoing.plan[i].old);
     free(undoing.plan);
     return code;
 }
@@ -250,13 +318,19 @@ const struct command command_undo = {
         "Gives each key the value that it would have without these events of one author. It shows\n"
         "its plan, and writes only with --yes. Needs a running node.\n",
     .notes =
-        "A key that was written again since is skipped. A key whose old value is in doubt is\n"
-        "refused; with --yes, undo names it, writes the others, and exits with 5.\n"
+        "A key that has got other bytes since is skipped. A later write of the same bytes is "
+        "undone\n"
+        "too, and named; so undo several mistakes from the newest to the oldest. A key whose old\n"
+        "value is in doubt is refused; with --yes, undo names it, writes the others, and exits "
+        "with\n"
+        "5.\n"
         "\n"
         "A range includes the writes of all clients of its node. Undo is not atomic, but you can\n"
         "repeat it while the events are not pruned.\n",
-    .json = "one object for each key, and with --yes only for the refused ones: key, action (put, "
-            "delete, skip or refuse), and where they apply now, old, reason, why and context; then "
+    .json = "one object for each key, and with --yes only for the refused ones and those with "
+            "same_as: key, action (put, "
+            "delete, skip or refuse), and where they apply now, old, reason, why, same_as and "
+            "context; then "
             "one with keys, planned, written, skipped, refused, and the range of its own writes",
     .options = options,
     .examples = "  gossip undo --dir n1 n1:41..n1:153 --key price/\n"

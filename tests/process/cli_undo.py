@@ -7,13 +7,16 @@ usage: cli_undo.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 import json
 import os
 import pty
+import random
 import shlex
+import signal
 import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-from fixture import DAMAGED, GOSSIP, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, gossip, is_sanitized, wait_until
+from fixture import (DAMAGED, GOSSIP, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, environment, gossip, is_sanitized,
+                     wait_until)
 from members import MembersFixture
 
 CONFLICT = 5
@@ -35,6 +38,86 @@ class UndoTest(MembersFixture):
 
     def prune(self, name, keep):
         wait_until(lambda: self.lines(name, "prune", "--keep", str(keep))[0]["kept"] <= keep, name + " has pruned")
+
+    def spread(self, leader, names="abc"):
+        for name in names:
+            self.follow(name, leader)
+
+    def test_mistakes_are_undone_from_the_newest_to_the_oldest(self):
+        """Each seed has keys of its own. Few values are drawn, so mistakes often repeat each other."""
+        self.add("b")
+        self.add("c")
+        for seed in range(int(os.environ.get("GOSSIP_TEST_SEEDS", 8))):
+            lots, prefix = random.Random(seed), f"{seed}/"
+            keys = [f"{prefix}{group}/{number}" for group in "xy" for number in range(8)]
+            self.load("a", {key: lots.choice("12") for key in lots.sample(keys, 12)})
+            self.spread("a")
+            mistakes = []
+            for _ in range(lots.randint(2, 5)):
+                name = lots.choice("abc")
+                before = self.held(name)
+                if lots.random() < 0.3:
+                    events = (self.lines(name, "delete", "--prefix", prefix + lots.choice("xy")) or [{}])[-1].get("range")
+                else:
+                    events = self.load(name, {key: lots.choice("123") for key in lots.sample(keys, 10)})
+                mistakes += [(events, before)] * bool(events)
+                self.spread(name)
+            for events, before in reversed(mistakes):
+                name = lots.choice("abc")
+                self.do(name, "undo", "--yes", events)
+                self.assertEqual(self.held(name), before, f"seed {seed}")
+                self.spread(name)
+
+    def test_the_same_bytes_are_named_and_other_bytes_stay(self):
+        self.load("a", {"pen": "2.50", "lamp": "19"})
+        wrong = self.load("a", {"pen": "250", "lamp": "1900"})
+        self.load("a", {"pen": "250", "lamp": "21"})
+        self.assertEqual([line.get("same_as") for line in self.lines("a", "undo", wrong)], ["a:5", None, None])
+        self.assertIn("a:5 did the same later", self.do("a", "undo", wrong, "--yes"))
+        self.assertEqual(self.held("a"), {"pen": "2.50", "lamp": "21"})
+
+    def test_concurrent_mistakes_need_a_person(self):
+        self.add("b")
+        self.load("a", {"p/same": "good", "p/other": "good", "d/both": "good"})
+        self.follow("b", "a")
+        ranges = []
+        self.down("b")
+        for name, other in ("a", "1"), ("b", "2"):
+            if name == "b":
+                self.down("a")
+                self.up("b", "--alone-after", "100ms")
+            ranges += [self.load(name, {"p/same": "bad", "p/other": other}), self.do(name, "delete", "d/both")]
+        self.up("a")
+        self.do("a", "wait", "clock", self.do("b", "clock", "--token"))
+        for events in ranges:
+            self.check(self.call("a", "undo", "--yes", events), CONFLICT, err="not undone")
+
+    def test_one_old_version(self):
+        old = bytes(range(256)) + b"\n"
+        self.do("a", "put", "k", "-", stdin=old)
+        self.do("a", "delete", "k")
+        self.do("a", "put", "k", "")
+        self.do("a", "put", "other", "x")
+        self.check(self.call("a", "get", "--event", "a:1", "k"), OK, out=old)
+        self.check(self.call("a", "get", "--event", "a:3", "k"), OK, out=b"")
+        self.check(self.call("a", "get", "--event", "a:2", "k"), NO, out=b"", err="is a delete")
+        self.check(self.call("a", "get", "--event", "a:4", "k"), NO, out=b"", err="no stored write")
+        self.check(self.call("a", "get", "--event", "a:1", "--history", "k"), USAGE)
+
+    def test_a_signal_leaves_no_copy_of_a_backup(self):
+        self.load("a", {f"k{i}": "v" * 1000 for i in range(1000)})
+        self.do("a", "backup", self.path("old.db"))
+        os.mkdir(self.path("tmp"))
+        env = environment(TMPDIR=self.path("tmp"))
+        with subprocess.Popen([GOSSIP, "view", "--backup", self.path("old.db")], stdout=subprocess.PIPE, env=env) as view:
+            view.stdout.read(1)
+            view.terminate()
+            view.wait()
+        self.assertEqual((view.returncode, os.listdir(self.path("tmp"))), (-signal.SIGTERM, []))
+        with subprocess.Popen([GOSSIP, "get", "--backup", "-", "k"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                              env=env, bufsize=0) as get:
+            get.stdin.write(bytes(4096))  # The input has no end, so only its start can refuse it.
+            self.assertEqual(get.wait(PATIENCE), DAMAGED)
 
     def test_a_wrong_price_list_on_nodes_that_prune(self):
         count = 2000 if is_sanitized() else 10000

@@ -32,6 +32,7 @@ static struct {
     unsigned obstacles[UNDO_FORKED + 1];
     unsigned logs[KEY_LOG_GIVEN_UP + 1];
     unsigned puts_of_lacking;
+    unsigned repeats;
     unsigned compactions;
     unsigned thinned;
     unsigned evictions;
@@ -93,6 +94,41 @@ static void assert_nothing_hidden(const struct question *question,
     }
 }
 
+static bool has_seen(const struct question *question, const struct history_event *event,
+                     const struct history_event *earlier)
+{
+    return event_set_has(&event->past,
+                         (uint32_t)(earlier - world_checker(question->world)->history.events));
+}
+
+/* Another write has done the same as the range. Takes the writes out that the range's last one had
+ * not seen. A concurrent one must keep undo from writing, unless the floor hides that it is so. */
+static void drop_unseen(const struct question *question, const struct undo_step *step,
+                        struct event_list *writes)
+{
+    const struct node_record *node = &world_checker(question->world)->nodes[question->node];
+    const struct history_event *wrong = NULL;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < writes->count; i++) {
+        if (is_in_range(question, writes->events[i]) &&
+            (wrong == NULL || wrong->seq < writes->events[i]->seq))
+            wrong = writes->events[i];
+    }
+    for (size_t i = 0; i < writes->count; i++) {
+        const struct history_event *event = writes->events[i];
+
+        if (has_dot(question->world, question->node, event, step->same))
+            assert_true(history_has_payload(event, wrong->payload, wrong->payload_size));
+        if (event == wrong || has_seen(question, wrong, event) || checker_is_below(node, event))
+            writes->events[kept++] = event;
+        else
+            assert_true(has_seen(question, event, wrong) || step->verdict == UNDO_SAME);
+    }
+    writes->count = kept;
+    met.repeats++;
+}
+
 /* The step must replace only values of the range, and leave what all other events would leave. */
 static void assert_right(const struct question *question, const struct undo_step *step,
                          bool may_lack)
@@ -104,12 +140,15 @@ static void assert_right(const struct question *question, const struct undo_step
     size_t values = 0;
     bool is_among = false;
 
+    if (step->same.seq > 0)
+        drop_unseen(question, step, &writes);
     assert_true(gossip_values_next(step->old, &old) >= 0);
     assert_int_not_equal(step->verdict, old.count > 0 ? UNDO_DELETE : UNDO_PUT);
     for (size_t i = 0; i < writes.count; i++) {
         if (is_in_range(question, writes.events[i]))
             assert_nothing_hidden(question, writes.events[i]);
-        else if (writes.events[i]->payload != NULL && checker_is_sibling(&writes, i))
+        else if (writes.events[i]->payload != NULL && checker_is_sibling(&writes, i) &&
+                 (step->same.seq == 0 || step->verdict != UNDO_SAME))
             assert_true(
                 checker_may_lack(world_checker(question->world), question->node, writes.events[i]));
     }
@@ -392,7 +431,7 @@ static void test_any_history(void **state)
         assert_true(met.verdicts[i] > 0);
     for (unsigned i = 0; i <= UNDO_FORKED; i++)
         assert_true(met.obstacles[i] > 0);
-    assert_true(met.puts_of_lacking > 0);
+    assert_true(met.puts_of_lacking > 0 && met.repeats > 0);
     assert_true(met.logs[KEY_LOG_GIVEN_UP] > 0 &&
                 met.logs[KEY_LOG_FOUND] > met.logs[KEY_LOG_GIVEN_UP]);
 }

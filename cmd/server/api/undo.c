@@ -76,7 +76,7 @@ static int add_step(const struct undo_stream *undo, const struct undo_step *step
     json_open(line, NULL);
     json_put_string(line, "key", step->key);
     json_put_string(line, "action", verdicts[step->verdict].action);
-    if (reason || !undo->is_brief)
+    if (reason || step->same.seq > 0 || !undo->is_brief)
         error = put_values(line, "now", names, step->now, &newest);
     if (step->old && error >= 0)
         error = put_values(line, "old", names, step->old, &newest);
@@ -89,6 +89,14 @@ static int add_step(const struct undo_stream *undo, const struct undo_step *step
         json_put_string(line, "reason", reason);
         json_put_text(line, "why", &why);
     }
+    if (step->same.seq > 0) {
+        struct text same = {0};
+
+        names_add_dot(names, step->same, &same);
+        json_put_text(line, "same_as", &same);
+    }
+    if (step->is_absent && undo->is_brief && !reason)
+        json_put_flag(line, "absent", true);
     json_put_string(line, "context", gossip_values_context(step->now));
     json_close_line(line);
     return error < 0 ? error : 1;

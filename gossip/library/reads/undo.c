@@ -17,6 +17,8 @@ struct undo {
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct undo_forks *forks;
+    struct gossip_vclock before; /* The clock of the opening, without the range and what follows. */
+    bool is_lowered;             /* old reads with a lower clock than that: see read_past(). */
     struct gossip_values *now;
     struct gossip_values *old;
 };
@@ -28,6 +30,7 @@ void undo_close(struct undo *undo)
     undo_forks_close(undo->forks);
     gossip_values_close(undo->now);
     gossip_values_close(undo->old);
+    gossip_vclock_clear(&undo->before);
     free(undo);
 }
 
@@ -46,20 +49,16 @@ static enum undo_obstacle obstacle_of(const struct gossip_node *node, struct und
 static int open_readings(struct undo *undo)
 {
     struct gossip_query query = {.size = sizeof(query), .key = "-"};
-    struct gossip_vclock before = {0};
     int error = gossip_values_open(undo->gossip, &query, &undo->old);
 
     query.with_deletes = true;
     if (error >= 0)
         error = gossip_values_open(undo->gossip, &query, &undo->now);
     if (error >= 0)
-        error = gossip_vclock_copy(&before, &undo->gossip->node->have);
+        error = gossip_vclock_copy(&undo->before, &undo->gossip->node->have);
     if (error >= 0)
-        error = gossip_vclock_set(&before, undo->range.author, undo->range.first - 1);
-    if (error >= 0)
-        error = values_read_as_of(undo->old, &before);
-    gossip_vclock_clear(&before);
-    return error;
+        error = gossip_vclock_set(&undo->before, undo->range.author, undo->range.first - 1);
+    return error < 0 ? error : values_read_as_of(undo->old, &undo->before);
 }
 
 int undo_open(struct gossip *gossip, struct undo_range range, const char *prefix,
@@ -99,8 +98,10 @@ static bool is_in_range(const struct undo *undo, struct gossip_dot dot)
 
 /* What the key has now. */
 struct present {
-    bool has_range;   /* A put or delete of the range. */
-    bool has_outside; /* A value from outside of it. */
+    bool has_range;             /* A put or delete of the range. */
+    bool has_outside;           /* A value from outside of it. */
+    struct gossip_dot deletion; /* A delete from outside of it; seq 0: none. */
+    size_t count;               /* Of its values. */
 };
 
 static int read_present(struct undo *undo, struct present *present)
@@ -109,12 +110,120 @@ static int read_present(struct undo *undo, struct present *present)
     int found = values_go_to(undo->now, undo->key, 0);
 
     while (found >= 0 && (found = gossip_values_next(undo->now, &value)) > 0) {
+        present->count = value.count;
         if (is_in_range(undo, value.dot))
             present->has_range = true;
         else if (value.data != NULL)
             present->has_outside = true;
+        else
+            present->deletion = value.dot;
     }
     return found;
+}
+
+/* Finds a write from outside the range that gives the key what the range's last write gave it. */
+static int find_same(struct undo *undo, const struct present *present, struct gossip_dot *ret_dot)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    struct gossip_event wrong;
+    int found =
+        gossip_event_get(undo->gossip, (struct gossip_dot){undo->range.author, undo->next}, &wrong);
+
+    if (found < 0)
+        return found;
+    if (wrong.data == NULL) {
+        *ret_dot = present->count == 0 ? present->deletion : (struct gossip_dot){0};
+        return GOSSIP_OK;
+    }
+    values_rewind(undo->now);
+    while ((found = gossip_values_next(undo->now, &value)) > 0) {
+        if (value.data != NULL && !is_in_range(undo, value.dot) && value.data_size == wrong.size &&
+            memcmp(value.data, wrong.data, wrong.size) == 0) {
+            *ret_dot = value.dot;
+            break;
+        }
+    }
+    return found;
+}
+
+/* Lowers clock to before each write of the key that past does not cover. Returns 1 if one of those
+ * is concurrent with the range's last write, else 0. */
+static int leave_out_unseen(struct undo *undo, const struct gossip_vclock *past,
+                            struct gossip_vclock *clock)
+{
+    struct gossip_node *node = undo->gossip->node;
+    struct gossip_dot dot = {0, GOSSIP_COUNTER_MAX};
+    bool has_concurrent = false;
+    int found;
+
+    while ((found = key_index_next_event(node, undo->key, dot, &dot)) > 0) {
+        const struct gossip_vclock *context;
+
+        if (gossip_vclock_covers_dot(past, dot.author, dot.seq)) {
+            dot = (struct gossip_dot){dot.author + 1, GOSSIP_COUNTER_MAX};
+            continue;
+        }
+        if (gossip_vclock_covers_dot(clock, dot.author, dot.seq)) {
+            found = context_of(&node->contexts, dot.author, dot.seq, &context);
+            if (found < 0)
+                return found;
+            has_concurrent |= !gossip_vclock_covers_dot(context, undo->range.author, undo->next);
+            found = gossip_vclock_set(clock, dot.author, dot.seq - 1);
+            if (found < 0)
+                return found;
+        }
+        dot.seq--;
+    }
+    return found < 0 ? found : has_concurrent;
+}
+
+/* Whether the range's last write had left another value beside it: 1 or 0. clock ends before the
+ * range. */
+static int had_other_value(struct undo *undo, struct gossip_vclock *clock)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    int found = gossip_vclock_set(clock, undo->range.author, undo->next);
+
+    if (found >= 0)
+        found = values_read_as_of(undo->old, clock);
+    if (found >= 0)
+        found = gossip_vclock_set(clock, undo->range.author, undo->range.first - 1);
+    if (found >= 0)
+        found = values_go_to(undo->old, undo->key, 0);
+    while (found >= 0 && (found = gossip_values_next(undo->old, &value)) > 0 &&
+           is_in_range(undo, value.dot))
+        continue;
+    return found;
+}
+
+/* Makes old show the key as the range's last write had found it. Returns 1 if another write was
+ * concurrent with that one, or stayed beside it; else 0. */
+static int read_past(struct undo *undo)
+{
+    struct gossip_node *node = undo->gossip->node;
+    const struct gossip_vclock *context;
+    struct gossip_vclock clock = {0};
+    struct gossip_vclock past = {0};
+    int result = context_of(&node->contexts, undo->range.author, undo->next, &context);
+    int has_concurrent = 0;
+
+    if (result >= 0)
+        result = gossip_vclock_copy(&past, context);
+    /* The clock has none of the author's writes from the range on, so they need no look. */
+    if (result >= 0)
+        result = gossip_vclock_set(&past, undo->range.author, GOSSIP_COUNTER_MAX);
+    if (result >= 0)
+        result = gossip_vclock_copy(&clock, &undo->before);
+    if (result >= 0)
+        result = has_concurrent = leave_out_unseen(undo, &past, &clock);
+    undo->is_lowered = true;
+    if (result == 0)
+        result = has_concurrent = had_other_value(undo, &clock);
+    if (result >= 0)
+        result = values_read_as_of(undo->old, &clock);
+    gossip_vclock_clear(&clock);
+    gossip_vclock_clear(&past);
+    return result < 0 ? result : has_concurrent;
 }
 
 /* Whether the key has just this value now, or none if its count is 0. Returns 1 or 0. */
@@ -155,23 +264,41 @@ static int judge_old(struct undo *undo)
     return old.count > 0 ? UNDO_PUT : UNDO_DELETE;
 }
 
+/* Returns the verdict for a key to which another write has done the same as the range. If a write
+ * was concurrent with the range, it may be a second mistake, or the value to go back to. */
+static int judge_repeated(struct undo *undo, const struct present *present)
+{
+    int has_concurrent = read_past(undo);
+    int verdict = has_concurrent < 0 ? has_concurrent : judge_old(undo);
+
+    if (verdict < 0 || verdict == UNDO_SAME)
+        return verdict;
+    return has_concurrent || present->count > 1 ? UNDO_CHANGED : verdict;
+}
+
 /* is_written_later: the author has written the key again after the range. "Old" leaves that write
- * out too, and so would be wrong. */
+ * out too, and so would be wrong while a write of the range is still present. */
 static int judge(struct undo *undo, bool is_written_later, struct undo_step *step)
 {
     struct present present = {0};
-    int result = read_present(undo, &present);
+    int result = undo->is_lowered ? values_read_as_of(undo->old, &undo->before) : GOSSIP_OK;
 
+    undo->is_lowered = result < 0;
+    if (result >= 0)
+        result = read_present(undo, &present);
+    if (result >= 0 && (!present.has_range || present.deletion.seq > 0))
+        result = find_same(undo, &present, &step->same);
     if (result < 0)
         return result;
-    if (!present.has_range) {
+    step->is_absent = present.count == 0;
+    if (!present.has_range && step->same.seq == 0) {
         result = UNDO_REPLACED;
-    } else if (present.has_outside || is_written_later) {
+    } else if (present.has_range && (present.has_outside || is_written_later)) {
         result = UNDO_CHANGED;
     } else if (undo_forks_hide(undo->forks, undo->key)) {
         result = UNDO_HIDDEN;
     } else {
-        result = judge_old(undo);
+        result = step->same.seq > 0 ? judge_repeated(undo, &present) : judge_old(undo);
         values_rewind(undo->old);
         step->old = undo->old;
     }

@@ -4,6 +4,9 @@
  *
  * Each key is read twice: "now" with the node's clock, and "old" with the same clock, in which the
  * author of the range is lowered to just before the range.
+ *
+ * A later write may have put the same bytes as the range, as the undo of a later mistake does. Then
+ * the mistake is still in force, and "old" also leaves out all writes that the range had not seen.
  */
 #ifndef GOSSIP_UNDO_H
 #define GOSSIP_UNDO_H
@@ -31,11 +34,11 @@ enum undo_verdict {
     UNDO_DELETE,
 
     /* There is nothing to do. */
-    UNDO_REPLACED, /* A later write has replaced the events of the range. */
+    UNDO_REPLACED, /* A later write with other bytes has replaced those of the range. */
     UNDO_SAME,
 
     /* A person must decide. */
-    UNDO_CHANGED,  /* A write from outside the range stands beside them. */
+    UNDO_CHANGED,  /* A write from outside the range stands beside them, or is concurrent. */
     UNDO_HIDDEN,   /* A fork may hide the old value. */
     UNDO_CONFLICT, /* There were several old values. */
     UNDO_EXPIRING, /* The old value has a ttl, which may be over by now. */
@@ -49,6 +52,8 @@ struct undo_step {
     enum undo_verdict verdict;
     struct gossip_values *now; /* With deletes. Its context is the condition for the write. */
     struct gossip_values *old; /* NULL if the verdict was reached without it. */
+    struct gossip_dot same;    /* Another write that has done the same as the range; seq 0: none. */
+    bool is_absent;            /* The key has no value now. */
 };
 
 struct undo;
