@@ -97,7 +97,7 @@ enum gossip_progress {
     GOSSIP_PROGRESS_CAUGHT_UP, /* It is known to lack nothing. */
     GOSSIP_PROGRESS_FOLLOWING, /* It lacks only what is new. */
     GOSSIP_PROGRESS_BEHIND,    /* It has lacked an event for ten periods, and advances. */
-    GOSSIP_PROGRESS_STUCK,     /* It has not advanced for thirty periods. */
+    GOSSIP_PROGRESS_STUCK,     /* For thirty periods it has not advanced, or only greeted. */
     GOSSIP_PROGRESS_BUDGET,    /* It takes an author's events no faster than a budget allows. */
     GOSSIP_PROGRESS_TOO_OLD,   /* Its version cannot take a floor, or read limited members. */
     /* For a member: no node hears it. For this node: it hears no member. */

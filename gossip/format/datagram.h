@@ -47,8 +47,9 @@ enum message_kind {
     MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this and the following ones. */
     MESSAGE_BRANCH_ASK = 24,
     MESSAGE_BRANCH = 25,
-    MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 knows neither it nor the next. */
+    MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 knows no kind from it on. */
     MESSAGE_FORWARD = 27,
+    MESSAGE_TIME = 28,
     MESSAGE_KINDS,
 };
 

@@ -268,6 +268,20 @@ static int note_stamp(struct gossip_node *node, const struct author *author, uin
                        hlc_ms(stamp) - node->wall_ms);
 }
 
+/* No event comes from the future, and a pushed one is usually new. A pulled one may be of any age.
+ */
+static void note_time(struct gossip_node *node, uint32_t author, const struct held_event *event,
+                      uint64_t time_ms)
+{
+    enum { ODD_MS = 50000 };
+
+    if (event->source == NO_PEER || (time_ms < node->wall_ms + ODD_MS &&
+                                     (event->is_pulled || node->wall_ms < time_ms + ODD_MS)))
+        return;
+    node->deliveries.odd_times++;
+    node->deliveries.odd_author = author;
+}
+
 /* Delivers all events of one author that can be delivered. Returns 1 if there were any, else 0. */
 static int deliver_author(struct gossip_node *node, uint32_t number)
 {
@@ -309,6 +323,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
         if (error < 0)
             return error;
         senders_note(&node->deliveries.senders, node->delivery, event->source, event->is_pulled);
+        note_time(node, number, event, frame_time_ms(&frame));
         error = note_stamp(node, author, event->chain.seq, frame.hlc);
         if (error < 0)
             return error;

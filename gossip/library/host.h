@@ -138,6 +138,35 @@ bool host_outruns_epochs(const struct gossip *gossip);
 const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,
                                          bool *ret_is_pulled);
 
+/* ---- Faults that only a person can mend: members/symptoms.h and sync/skew.h. ---- */
+
+/* The addresses are lent until the node runs, and NULL without the symptom. */
+struct host_symptoms {
+    /* The member runs twice: at its usual address, and here, where we do not talk with it. */
+    const struct gossip_address *cut_off_at;
+    /* Its greetings arrive from here, but our answers do not seem to get there. */
+    const struct gossip_address *greets_from;
+};
+struct host_symptoms host_symptoms(const struct gossip *gossip, size_t index);
+
+/* Lists the first addresses from which another cluster keeps calling. Returns their number. */
+enum { HOST_CALLERS_MAX = 4 };
+size_t host_foreign_callers(const struct gossip *gossip,
+                            struct gossip_address ret_addresses[HOST_CALLERS_MAX]);
+
+/* Compares the wall clock with those of the first peers. Otherwise only a suspicion does that. */
+void host_compare_clocks(struct gossip *gossip);
+
+/* As struct skew_verdict. */
+struct host_clocks {
+    size_t agreeing;
+    size_t differing;
+    size_t outvoting;
+    size_t peer;
+    int64_t ahead_ms;
+};
+struct host_clocks host_clocks(const struct gossip *gossip);
+
 /* ---- Members and their records. ---- */
 
 /* Returns the error that gossip_evict() would give for this key now, or OK. It cannot foresee

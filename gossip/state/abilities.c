@@ -37,6 +37,7 @@ static const struct {
     [CAN_REOPEN_PATHS] = {V0_4, MARK_ONLY},
     [CAN_READ_GOODBYES] = {V0_6, VERSION_OR_ASSUMED},
     [CAN_FORWARD] = {V0_6, VERSION_OR_ASSUMED},
+    [CAN_TELL_TIME] = {V0_6, VERSION_OR_ASSUMED},
 };
 
 uint32_t ability_since(enum peer_ability ability)

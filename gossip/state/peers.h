@@ -12,6 +12,7 @@
 #include "gossip/state/floor.h"
 #include "gossip/state/path.h"
 #include "gossip/state/replay.h"
+#include "gossip/state/symptoms.h"
 
 struct flow;
 struct keyring_entry;
@@ -259,6 +260,9 @@ struct peer_rings {
     uint8_t asked[EXCHANGES_KEPT][GOSSIP_NONCE_SIZE];
     uint64_t marks[EXCHANGES_KEPT]; /* The node's mark when each began: catch_up.h. */
     struct proof_half *witnesses[WITNESSES_OF_PEER]; /* That it has shown: history/witness.h. */
+    struct symptoms symptoms;
+    struct challenge challenge;
+    struct skew_peer skew;
 };
 
 /* Another member of the cluster. Below, "it" is this peer, and "we" are this node.

@@ -88,6 +88,8 @@ struct step {
 struct deliveries {
     uint32_t recent[RECENT_DELIVERIES]; /* The authors of the last ones, in a ring. */
     struct senders senders;
+    uint64_t odd_times;        /* How many had a time that hints at a wrong clock: sync/skew.h. */
+    uint32_t odd_author;       /* Of the last of those. */
     uint64_t last_ttl;         /* The delivery number of the last put that expires. */
     struct gossip_vclock told; /* What our own events have named so far. */
     /* Whether told is filled. That happens before the first own event of a boot. */
@@ -329,6 +331,8 @@ struct gossip_node {
     struct beacons beacons;
     struct amnesia amnesia;
     struct clone clone;
+    struct vain_hellos callers[CALLERS_KEPT]; /* Of other clusters: members/symptoms.c. */
+    struct skew skew;
     struct pace pace;
     struct turns turns;
     struct pulls pulls;

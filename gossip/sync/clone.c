@@ -1,5 +1,6 @@
 #include "gossip/sync/clone.h"
 
+#include "gossip/members/symptoms.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/sync/addresses.h"
 #include "gossip/state/state.h"
@@ -16,6 +17,8 @@ enum {
     FORGOTTEN_MS = 600000,
     /* A copy answers this many hellos of its clone only with hellos of its own. */
     HELLOS_UNANSWERED = 3,
+    /* The least pause between challenges of one peer, which replayed hellos can cause too. */
+    CHALLENGE_PERIODS = 5,
 };
 
 /* From the weakest claim to the strongest. */
@@ -110,4 +113,50 @@ bool clone_is_open(const struct gossip_node *node)
 
     return clone->is_met && !clone->is_settled &&
            node->now_ms - clone->heard_ms < node_periods(node, YOUNG_PERIODS);
+}
+
+int clone_challenge(struct gossip_node *node, struct peer *peer, const struct keyring_entry *entry,
+                    const struct gossip_address *address, const struct wire_hello *hello)
+{
+    struct challenge *challenge = &peer->rings->challenge;
+
+    if (peer->state != GOSSIP_PEER_ALIVE || !peer_boot_is_past(peer, hello->boot_id) ||
+        node->now_ms - challenge->sent_ms < node_periods(node, CHALLENGE_PERIODS) + peer->rtt_ms)
+        return GOSSIP_OK;
+    *challenge = (struct challenge){.is_open = true, .address = *address, .sent_ms = node->now_ms};
+    random_bytes(&node->random, challenge->nonce, sizeof(challenge->nonce));
+    return greet_challenge(node, entry, challenge);
+}
+
+static struct peer *find_challenged(const struct gossip_node *node,
+                                    const struct gossip_address *address, const uint8_t *nonce)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+        const struct challenge *challenge = &peer->rings->challenge;
+
+        if (peer->state == GOSSIP_PEER_ALIVE && challenge->is_open &&
+            address_equal(&challenge->address, address) &&
+            gossip_equal(challenge->nonce, nonce, GOSSIP_NONCE_SIZE))
+            return peer;
+    }
+    return NULL;
+}
+
+enum gossip_verdict clone_receive_response(struct gossip_node *node,
+                                           const struct gossip_address *address,
+                                           const struct greeting *welcome)
+{
+    struct peer *peer = find_challenged(node, address, welcome->message.echo);
+
+    if (peer == NULL)
+        return GOSSIP_DATAGRAM_UNASKED;
+    if (!greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_WELCOME, welcome,
+                         peer->certificate.key, node->identity->node))
+        return GOSSIP_DATAGRAM_FORGED;
+    peer->rings->challenge.is_open = false;
+    symptoms_note_process(node, peer, welcome->message.boot_id, address,
+                          peer->rings->challenge.sent_ms);
+    peer_want_exchange(&node->peers, peer); /* Now it is the turn of the boot that we know. */
+    return GOSSIP_DATAGRAM_ACCEPTED;
 }

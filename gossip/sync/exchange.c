@@ -11,6 +11,7 @@
 #include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
+#include "gossip/members/symptoms.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -79,6 +80,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
     opening_write(&opening, exchange);
     digest.exchange = exchange;
+    symptoms_note_exchange(node, peer, flow_busy_until(node, peer) > peer->asked_ms);
     peer_begin_exchange(peer);
     peer->asked_ms = node->now_ms;
     peer->asked_at = node->delivery;
@@ -419,6 +421,7 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         peer_stir(&node->peers, peer);
         peer->answers++;
         liveness_note_answer(node, peer);
+        symptoms_note_answer(node, peer, is_last);
         roots(node, digest->exchange, &own);
         *ret_error = note_step(node, peer, &own, digest);
         if (*ret_error < 0)

@@ -16,6 +16,7 @@
 #include "gossip/members/members.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/standing.h"
+#include "gossip/members/symptoms.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/addresses.h"
@@ -188,6 +189,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         peers_note_firewall(&node->peers, peer);
     if (peer->state != GOSSIP_PEER_ALIVE || peer->boot_id != boot_id)
         liveness_forget_goodbye(peer);
+    symptoms_note_proven(peer, boot_id);
     if (peer->holdings.is_reported)
         peer_forget_holdings(peer);
     if (is_new)
@@ -391,6 +393,13 @@ int greet_answer_clone(struct gossip_node *node, const struct gossip_address *ad
                            node->identity->node, claim, address, hello);
 }
 
+int greet_challenge(struct gossip_node *node, const struct keyring_entry *entry,
+                    const struct challenge *challenge)
+{
+    return send_greeting(node, entry, &(struct wire_hello){.nonce = challenge->nonce}, NULL,
+                         &challenge->address);
+}
+
 /* A peer is alive at one address, and a hello with another boot comes from elsewhere: two processes
  * may have its key. We tell the one that we know where the other is, since it may not know any way
  * there. */
@@ -479,11 +488,15 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
             authentication_update(node, peer, entry, &datagram->address, greeting->message.nonce);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
+    symptoms_note_hello(node, node->peers.items[peer], &datagram->address);
     *ret_error = note_greeting(node, node->peers.items[peer], DATAGRAM_HELLO, greeting);
     if (*ret_error >= 0)
         *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0)
         *ret_error = tell_of_clone(node, peer, &datagram->address, &greeting->message);
+    if (*ret_error >= 0)
+        *ret_error = clone_challenge(node, node->peers.items[peer], entry, &datagram->address,
+                                     &greeting->message);
     if (*ret_error >= 0 && node->peers.items[peer]->state != GOSSIP_PEER_ALIVE)
         *ret_error = answer_hello(node, peer, &datagram->address);
     /* The peer speaks under another boot than the one that we think is alive. The boot is not
@@ -509,9 +522,11 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     struct peer *peer;
     uint32_t number;
 
+    if (hello == NULL)
+        return clone_receive_response(node, &datagram->address, greeting);
     /* The nonce proves only the address that our hello went to. Somebody may have caught the
      * welcome and sent it on from another address, which we must not take for the peer's. */
-    if (hello == NULL || !address_equal(&target->address, &datagram->address))
+    if (!address_equal(&target->address, &datagram->address))
         return GOSSIP_DATAGRAM_UNASKED;
     if (!certificate_read(node->crypto, greeting->message.certificate.data,
                           greeting->message.certificate.size, &certificate))
@@ -549,6 +564,8 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     targets_stir(&node->peers);
     if (note_greeting(node, peer, DATAGRAM_WELCOME, greeting) < 0)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
+    symptoms_note_process(node, peer, greeting->message.boot_id, &datagram->address,
+                          hello->sent_ms);
     peer_note_rtt(peer, node->now_ms - hello->sent_ms);
     peer_stir(&node->peers, peer);
     peer->has_token = true;
@@ -603,6 +620,7 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
     if (kind == DATAGRAM_UPDATE)
         return receive_update(node, datagram, ret_error);
     verdict = authentication_open(node, kind, datagram, &greeting, &entry);
+    symptoms_note_caller(node, &datagram->address, verdict == GOSSIP_DATAGRAM_FOREIGN);
     if (verdict == GOSSIP_DATAGRAM_FOREIGN)
         note_foreign(node, &datagram->address);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)

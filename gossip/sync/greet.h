@@ -17,6 +17,10 @@ int greet_proven(struct gossip_node *node, uint32_t peer, const struct gossip_ad
 int greet_answer_clone(struct gossip_node *node, const struct gossip_address *address,
                        const struct wire_hello *hello, uint64_t claim);
 
+/* Sends the hello of a challenge, with the secret of entry. NOMEM. */
+int greet_challenge(struct gossip_node *node, const struct keyring_entry *entry,
+                    const struct challenge *challenge);
+
 /* A box of a peer opens, but its boot or address is not proven yet. Sends our hello to the
  * address. */
 int greet_unproven(struct gossip_node *node, uint32_t peer, const struct gossip_address *address);

@@ -209,6 +209,10 @@ static void write_rare_messages(const char *directory)
         add_bytes(program, &size, MESSAGE, (const uint8_t[27]){MESSAGE_FORWARD, step, 1, [26] = 1},
                   27);
     write_program(directory, "forward", program, size);
+    size = 0;
+    for (uint8_t step = 0; step < 3; step++)
+        add_bytes(program, &size, MESSAGE, (const uint8_t[18]){MESSAGE_TIME, step, [17] = 1}, 18);
+    write_program(directory, "time", program, size);
 }
 
 static void write_with_partner(const char *directory)

@@ -10,6 +10,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
+#include "gossip/members/symptoms.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
@@ -17,6 +18,7 @@
 #include "gossip/sync/gap.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/readiness.h"
+#include "gossip/sync/skew.h"
 
 /* Calls catch_up_pursue(). If that asks for an exchange, makes gossip_run() due at once. */
 static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
@@ -109,6 +111,11 @@ static void judge_member(struct gossip_node *node, const struct peer *peer,
     const struct lack *lack = &peer->holdings.theirs;
     const struct author *author;
 
+    if (symptoms_unanswered_ms(node, peer) > 0 && !presence_is_indirect(node, peer)) {
+        health->progress = GOSSIP_PROGRESS_STUCK;
+        health->for_ms = symptoms_unanswered_ms(node, peer);
+        return;
+    }
     if (is_missing(node, peer)) {
         health->progress = GOSSIP_PROGRESS_UNHEARD;
         health->for_ms = unheard_ms(node, peer);
@@ -209,4 +216,39 @@ int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret
         judge_member(node, node->peers.items[index], &health);
     options_write(ret_health, &health, sizeof(health));
     return GOSSIP_OK;
+}
+
+struct host_symptoms host_symptoms(const struct gossip *gossip, size_t index)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct peer *peer = index < node->peers.count ? node->peers.items[index] : NULL;
+    const struct answerer *two = peer == NULL ? NULL : symptoms_two_processes(node, peer);
+
+    if (peer == NULL || !holdings_takes_part(peer))
+        return (struct host_symptoms){0};
+    if (two == NULL)
+        return (struct host_symptoms){.greets_from = symptoms_one_way(node, peer)};
+    return (struct host_symptoms){.cut_off_at = &two[two[0].boot_id == peer->boot_id].address};
+}
+
+size_t host_foreign_callers(const struct gossip *gossip,
+                            struct gossip_address ret_addresses[HOST_CALLERS_MAX])
+{
+    _Static_assert((int)HOST_CALLERS_MAX == CALLERS_KEPT, "all callers fit");
+    return symptoms_foreign_callers(gossip->node, ret_addresses);
+}
+
+void host_compare_clocks(struct gossip *gossip)
+{
+    skew_want(gossip->node);
+    gossip->deadline_ms = 0;
+}
+
+struct host_clocks host_clocks(const struct gossip *gossip)
+{
+    struct skew_verdict verdict =
+        skew_judge(gossip->node, handle_now_ms(gossip), handle_wall_ms(gossip));
+
+    return (struct host_clocks){verdict.agreeing, verdict.differing, verdict.outvoting,
+                                verdict.peer, verdict.ahead_ms};
 }
