@@ -2,11 +2,10 @@
 
 #include <inttypes.h>
 
-#include "cmd/answers/revocations.h"
 #include "cmd/base/units.h"
 #include "gossip/library/host.h"
 
-enum { UNHEARD_PERIODS = 10, WARNINGS_SHOWN = 5, AUTHORS_WARNED = 8000 };
+enum { UNHEARD_PERIODS = 10 };
 
 const struct state_word state_words[SHOWN_STATES] = {
     [SHOWN_ALIVE] = {"alive", COLOUR_GOOD},       [SHOWN_INDIRECT] = {"indirect", COLOUR_UNSURE},
@@ -89,22 +88,40 @@ static const char *name_of(const struct subject *subject, size_t index)
     return gossip_peer(subject->gossip, index, &peer) == GOSSIP_OK ? peer.name : "this node";
 }
 
+static const char *explain_unheard(const struct subject *subject, size_t index,
+                                   const struct gossip_health *health, struct text *text)
+{
+    const struct gossip_address *greeter = host_symptoms(subject->gossip, index).greets_from;
+    bool has_stopped = host_has_stopped(subject->gossip, index);
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+
+    if (greeter) {
+        gossip_address_to_text(greeter, address);
+        text_print(text, "its greetings arrive from %s, but the answers do not seem to get there",
+                   address);
+        return "a firewall is probably open only one way: let UDP pass from this node to {name}";
+    }
+    text_print(text, "no node has heard it for %s%s", units_write_roughly(health->for_ms).text,
+               has_stopped ? ", since it stopped" : "");
+    if (has_stopped)
+        return "start it; if it is gone, {remove}";
+    return "start it or mend the network; if it has a new address, name that with --join, or "
+           "use --lan at both nodes; if it is gone, {remove}";
+}
+
 const char *health_explain(const struct subject *subject, size_t index,
                            const struct gossip_health *health, struct text *ret_text)
 {
     bool is_self = index == gossip_peer_count(subject->gossip);
     struct gossip_stats stats;
 
-    if (health->progress == GOSSIP_PROGRESS_UNHEARD) {
-        bool has_stopped = host_has_stopped(subject->gossip, index);
-
-        text_print(ret_text, "no node has heard it for %s%s",
-                   units_write_roughly(health->for_ms).text,
-                   has_stopped ? ", since it stopped" : "");
-        if (has_stopped)
-            return "start it; if it is gone, use `gossip remove`";
-        return "start it or mend the network; if it has a new address, name that with --join, or "
-               "use --lan at both nodes; if it is gone, use `gossip remove`";
+    if (health->progress == GOSSIP_PROGRESS_UNHEARD)
+        return explain_unheard(subject, index, health, ret_text);
+    if (health->progress == GOSSIP_PROGRESS_STUCK && health->seq == 0) {
+        text_print(ret_text, "it answers greetings, but has answered no exchange for %s",
+                   units_write_roughly(health->for_ms).text);
+        return "look for a copy of this node on another machine, and stop it; the status of {name} "
+               "gives its address. If it names none, a firewall drops some of the datagrams";
     }
     if (health->progress == GOSSIP_PROGRESS_TOO_OLD && health->seq == 0) {
         text_add(ret_text,
@@ -124,7 +141,7 @@ const char *health_explain(const struct subject *subject, size_t index,
     case GOSSIP_PROGRESS_STUCK:
         text_print(ret_text, "has not advanced for %s", units_write_roughly(health->for_ms).text);
         return is_self ? "look whether large datagrams pass between the two, and at both disks"
-                       : "run `gossip status` there";
+                       : "run `gossip status` at {name}, whose disk may be full";
     case GOSSIP_PROGRESS_BUDGET:
         text_add(ret_text, "takes that author's events no faster than a budget allows");
         return "write less, or raise --budget at all nodes";
@@ -136,82 +153,4 @@ const char *health_explain(const struct subject *subject, size_t index,
                    units_write_roughly(health->for_ms).text);
         return "wait; if it lasts, the link is slower than the writers";
     }
-}
-
-static bool warn_of_borrowing(const struct subject *subject, size_t label_width, struct text *text)
-{
-    struct gossip_room room;
-
-    if (!subject_room(subject, &room) || room.borrowed == 0)
-        return false;
-    colour_add(text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-    text_print(text,
-               "the events of a fork and their copies do not fit into --store-max, so the node may "
-               "take %s more for a while\n",
-               units_write_size(room.borrowed).text);
-    return true;
-}
-
-static bool warn_of_values(const struct subject *subject, size_t label_width, struct text *text)
-{
-    struct gossip_room room;
-
-    if (!subject_room(subject, &room) || room.values + room.forks <= room.values_most / 5 * 4)
-        return false;
-    colour_add(text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-    text_print(text, "values take about %s", units_write_size(room.values).text);
-    if (room.forks > 0)
-        text_print(text, " and the events of forks %s", units_write_size(room.forks).text);
-    text_print(text, ", and above %s a floor may not fit into --store-max; %sraise the limit\n",
-               units_write_size(room.values_most).text,
-               room.forks > room.values ? "start the node that has forked, or "
-                                        : "delete values, or ");
-    return true;
-}
-
-size_t health_add_warnings(const struct subject *subject, size_t label_width, struct text *ret_text)
-{
-    size_t of_values = warn_of_borrowing(subject, label_width, ret_text) ||
-                       warn_of_values(subject, label_width, ret_text);
-    size_t of_keys = revocations_add_warnings(subject, label_width, ret_text);
-    size_t authors = gossip_clock(subject->gossip)->count;
-    size_t count = 0;
-
-    if (authors >= AUTHORS_WARNED) {
-        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-        text_print(ret_text,
-                   "the cluster has had %zu authors, and each makes joining slower; prune with "
-                   "--keep, and replace nodes less often\n",
-                   authors);
-    }
-    if (host_outruns_budget(subject->gossip)) {
-        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-        text_add(
-            ret_text,
-            host_outruns_epochs(subject->gossip)
-                ? "this node opens more epochs a day than the budget allows, so its peers will "
-                  "fall behind; find out why it restarts, or raise --budget epochs at all nodes\n"
-                : "this node writes more than the budget lets its peers take, so they fall "
-                  "behind; write less, or raise --budget at all nodes\n");
-    }
-    for (size_t index = gossip_member_count(subject->gossip); index-- > 0;) {
-        struct gossip_health health;
-        const char *next;
-
-        if (!health_of(subject, index, &health) || !health_is_warning(subject, index, &health) ||
-            ++count > WARNINGS_SHOWN)
-            continue;
-        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-        text_print(ret_text, "%s is %s: ", name_of(subject, index),
-                   state_words[health_state(subject, index)].word);
-        next = health_explain(subject, index, &health, ret_text);
-        text_print(ret_text, "; %s\n", next);
-    }
-    if (count > WARNINGS_SHOWN) {
-        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-        text_print(ret_text, "and %zu more; `gossip peers` has the state of each\n",
-                   count - WARNINGS_SHOWN);
-    }
-    return of_values + of_keys + count + (authors >= AUTHORS_WARNED) +
-           host_outruns_budget(subject->gossip);
 }

@@ -49,12 +49,8 @@ struct gossip_health health_of_self(const struct subject *subject);
 bool health_is_warning(const struct subject *subject, size_t index,
                        const struct gossip_health *health);
 
-/* Add the cause, as a sentence without its subject; and return what to do. */
+/* Adds the cause, as a sentence without its subject. Returns what to do, for advice_add(). */
 const char *health_explain(const struct subject *subject, size_t index,
                            const struct gossip_health *health, struct text *ret_text);
-
-/* Adds a line for each of the first warnings. Returns how many there are. */
-size_t health_add_warnings(const struct subject *subject, size_t label_width,
-                           struct text *ret_text);
 
 #endif

@@ -7,6 +7,7 @@
 #include "cmd/answers/fields.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/revocations.h"
+#include "cmd/answers/verdict.h"
 #include "cmd/args/rights.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/hex.h"
@@ -476,6 +477,7 @@ void json_status(const struct subject *subject, struct text *ret_text)
     struct peer_counts peers = subject_count_peers(subject);
     struct gossip_address address = subject_address(subject);
     struct gossip_transport_stats carried;
+    struct shown_volume volume;
     struct gossip_author self;
     struct gossip_stats stats;
     struct gossip_start start;
@@ -525,6 +527,15 @@ void json_status(const struct subject *subject, struct text *ret_text)
     }
     if (subject->joins)
         put_joins(ret_text, "joins", subject);
+    verdict_put(subject, ret_text);
+    json_put_number(ret_text, "running_ms", host_running_ms(subject->gossip));
+    json_put_flag(ret_text, "holds_cluster_key", subject_holds_cluster_key(subject));
+    if (subject_volume(subject, &volume)) {
+        json_open(ret_text, "volume");
+        json_put_number(ret_text, "size", volume.size);
+        json_put_number(ret_text, "free", volume.free);
+        json_close(ret_text);
+    }
     json_close(ret_text);
 }
 

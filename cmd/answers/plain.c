@@ -5,10 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/answers/problems.h"
+#include "cmd/answers/verdict.h"
+#include "cmd/answers/warnings.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 #include "gossip/base/hex.h"
@@ -20,6 +23,7 @@ enum {
     CLOCK_WIDTH_MAX = 40,
     /* Bytes to show of a key. */
     KEY_DIGITS = 8,
+    LABEL_WIDTH = 13, /* As of colour_add_label(). */
 };
 
 void plain_former(size_t count, const char *noun, struct text *ret_text)
@@ -201,24 +205,30 @@ struct cell {
 struct widths {
     size_t name;
     size_t lacks;
+    bool is_narrow; /* Leave out the columns that rarely help. */
+    bool has_fork;  /* Only the column STANDING shows that. */
 };
 
 static void add_row(const struct cell cells[PEER_COLUMNS], struct widths of, bool colour,
                     struct text *ret_text)
 {
     const size_t widths[PEER_COLUMNS] = {of.name, 16, 22, 9, 8, 7, 12, 14, of.lacks, 0};
+    const bool is_rare[PEER_COLUMNS] = {[1] = true, [4] = !of.has_fork, [5] = true, [7] = true};
 
     for (int i = 0; i < PEER_COLUMNS; i++) {
+        if (of.is_narrow && is_rare[i])
+            continue;
         colour_add(ret_text, colour, cells[i].colour, cells[i].word, widths[i]);
         text_add(ret_text, i + 1 < PEER_COLUMNS ? "  " : "\n");
     }
 }
 
 /* The author's name, as in clocks, because several nodes may share the name
- * in their certificates. */
-static const char *peer_name(const struct subject *subject, const struct gossip_peer *peer)
+ * in their certificates. The narrow table has the member's name, as `top` has. */
+static const char *peer_name(const struct subject *subject, const struct gossip_peer *peer,
+                             bool is_narrow)
 {
-    const char *author = subject_author_of(subject, peer->key);
+    const char *author = is_narrow ? NULL : subject_author_of(subject, peer->key);
 
     if (author)
         return author;
@@ -246,20 +256,23 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
     hex_write(peer->key, KEY_DIGITS, key);
-    add_duration(&heard, peer->heard_ms);
+    if (widths.is_narrow && shown.reach == REACH_INDIRECT)
+        text_add(&heard, "by others");
+    else
+        add_duration(&heard, peer->heard_ms);
     text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
     if (shown.lacks == UINT64_MAX)
         text_add(&lack, shown.member.state == GOSSIP_MEMBER_ACTIVE ? "unknown" : "-");
     else
         text_add_number(&lack, shown.lacks);
-    if (shown.lacks_since_ms != UINT64_MAX) {
+    if (shown.lacks_since_ms != UINT64_MAX && !widths.is_narrow) {
         text_add(&lack, " since ");
         text_add_time(&lack, shown.lacks_since_ms);
     }
     if (heard.failed || answered.failed || lack.failed)
         ret_text->failed = true;
     else
-        add_row((struct cell[]){{peer_name(subject, peer), COLOUR_NONE},
+        add_row((struct cell[]){{peer_name(subject, peer, widths.is_narrow), COLOUR_NONE},
                                 {key, COLOUR_NONE},
                                 {address, COLOUR_NONE},
                                 {state.word, state.colour},
@@ -277,13 +290,13 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
     return GOSSIP_OK;
 }
 
-static void add_stops(const struct subject *subject, struct text *ret_text)
+static void add_stops(const struct subject *subject, bool is_narrow, struct text *ret_text)
 {
     struct gossip_peer peer;
 
     for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
         if (host_has_stopped(subject->gossip, i) && !subject_is_former(subject, i, &peer))
-            text_print(ret_text, "%s has stopped\n", peer_name(subject, &peer));
+            text_print(ret_text, "%s has stopped\n", peer_name(subject, &peer, is_narrow));
 }
 
 /* Addresses to join where no node has answered. */
@@ -322,7 +335,7 @@ static void add_strangers(const struct subject *subject, struct text *ret_text)
                  "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
 }
 
-int plain_peers(const struct subject *subject, struct text *ret_text)
+int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_text)
 {
     enum { FORMER_SHOWN = 10 };
     static const struct cell headings[PEER_COLUMNS] = {
@@ -332,7 +345,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
         {"VERSION", COLOUR_HEADING},
     };
     size_t count = gossip_peer_count(subject->gossip);
-    struct widths widths = {strlen("NAME"), strlen("unknown")};
+    struct widths widths = {strlen("NAME"), strlen("unknown"), is_narrow, false};
     struct gossip_member member;
     struct gossip_peer peer;
     size_t former = subject_count_folded(subject, FORMER_SHOWN);
@@ -348,9 +361,10 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
         if (former > 0 && host_is_former(subject->gossip, i))
             continue;
-        if (strlen(peer_name(subject, &peer)) > widths.name)
-            widths.name = strlen(peer_name(subject, &peer));
-        if (subject_member(subject, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
+        if (strlen(peer_name(subject, &peer, is_narrow)) > widths.name)
+            widths.name = strlen(peer_name(subject, &peer, is_narrow));
+        widths.has_fork |= is_narrow && strcmp(subject_standing(subject, peer.key), "forked") == 0;
+        if (!is_narrow && subject_member(subject, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
             widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
     }
     add_row(headings, widths, subject->colour, ret_text);
@@ -368,8 +382,8 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
         text_print(ret_text,
                    "and %zu that are out or have left, or are expired; --former lists them\n",
                    former);
-    health_add_warnings(subject, strlen("warning  "), ret_text);
-    add_stops(subject, ret_text);
+    warnings_add_lines(subject, strlen("warning  "), ret_text);
+    add_stops(subject, is_narrow, ret_text);
     add_joins(subject, ret_text);
     add_strangers(subject, ret_text);
     return error;
@@ -559,19 +573,17 @@ static void add_peers(const struct subject *subject, struct text *ret_text)
 
 static void add_progress(const struct subject *subject, struct text *ret_text)
 {
-    struct text label = {0};
-
-    colour_add_label(&label, false, "warning");
     if (subject->transport) {
         enum shown_state state = health_state(subject, gossip_peer_count(subject->gossip));
+        size_t stuck = problems_find_member(subject, PROBLEM_STUCK);
 
         colour_add_label(ret_text, subject->colour, "progress");
-        text_print(ret_text, "%s\n",
-                   state == SHOWN_SELF ? progress_words[health_of_self(subject).progress]
-                                       : state_words[state].word);
+        text_add(ret_text, state == SHOWN_SELF ? progress_words[health_of_self(subject).progress]
+                                               : state_words[state].word);
+        if (stuck < gossip_peer_count(subject->gossip))
+            advice_add(subject, ", but {name} is stuck", stuck, ret_text);
+        text_add(ret_text, "\n");
     }
-    health_add_warnings(subject, label.size, ret_text);
-    text_clear(&label);
     if (subject->keys && subject->keys->keys > 0) {
         colour_add_label(ret_text, subject->colour, "keys");
         text_print(ret_text, "%" PRIu64 ", %" PRIu64 " in conflict\n", subject->keys->keys,
@@ -639,9 +651,10 @@ static void add_evidence(const struct subject *subject, const struct gossip_star
     }
     text_add(ret_text, "): the next event opens a new epoch\n");
     if ((start->evidence & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) != 0)
-        text_add(ret_text,
-                 "             if it is a copy of a node that runs elsewhere, stop it and "
-                 "run `gossip recover --new-key`\n");
+        advice_add(subject,
+                   "             if it is a copy of a node that runs elsewhere, stop it and "
+                   "run `gossip recover --new-key{dir}`\n",
+                   SIZE_MAX, ret_text);
 }
 
 /* Adds whether this node can write, and if not, the reason. */
@@ -689,15 +702,64 @@ static void add_stamps(const struct subject *subject, struct text *ret_text)
     colour_add_label(ret_text, subject->colour, "stamps");
     text_print(ret_text, "%" PRIu64 " s", ahead_ms / 1000);
     colour_add(ret_text, subject->colour, COLOUR_UNSURE, " ahead of the clock", 0);
-    text_add(ret_text,
-             ", which was set back: the time of events is right, but they come last in the log\n"
-             "             `gossip recover --force` ends that, with a new epoch\n");
+    text_add(ret_text, ", which was set back, so this node's events come last in the log\n");
+}
+
+static void add_process(const struct subject *subject, struct text *ret_text)
+{
+    char address[GOSSIP_ADDRESS_TEXT_MAX] = "none: not running";
+    struct gossip_address bound = subject_address(subject);
+
+    if (subject->transport)
+        gossip_address_to_text(&bound, address);
+    colour_add_label(ret_text, subject->colour, "node");
+    text_print(ret_text, "%s\n", gossip_identity_name(subject->identity));
+    colour_add_label(ret_text, subject->colour, "running");
+    text_print(ret_text, "version %s, for %s\n", gossip_version(),
+               units_write_roughly(host_running_ms(subject->gossip)).text);
+    colour_add_label(ret_text, subject->colour, "address");
+    text_print(ret_text, "%s\n", address);
+}
+
+static void add_home(const struct subject *subject, struct text *ret_text)
+{
+    struct shown_volume volume;
+
+    if (!subject->home)
+        return;
+    colour_add_label(ret_text, subject->colour, "directory");
+    text_add_escaped(ret_text, subject->home->path, strlen(subject->home->path),
+                     TEXT_ESCAPE_TERMINAL);
+    text_print(ret_text, ", %s cluster.key\n",
+               subject_holds_cluster_key(subject) ? "with" : "without");
+    if (!subject_volume(subject, &volume))
+        return;
+    colour_add_label(ret_text, subject->colour, "volume");
+    text_print(ret_text, "%s free of %s\n", units_write_size(volume.free).text,
+               units_write_size(volume.size).text);
+}
+
+static void add_identity(const struct subject *subject, const struct gossip_author *self,
+                         const struct gossip_stats *stats, struct text *ret_text)
+{
+    colour_add_label(ret_text, subject->colour, "cluster");
+    text_add_hex(ret_text, gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE);
+    if (gossip_generation(subject->gossip) > 0)
+        text_print(ret_text, ", renewal %" PRIu32, gossip_generation(subject->gossip));
+    text_add(ret_text, "\n");
+    colour_add_label(ret_text, subject->colour, "author");
+    text_print(ret_text, "%s, epoch ", names_get(subject->names, self->number));
+    text_add_hex(ret_text, self->epoch, GOSSIP_EPOCH_SIZE);
+    text_add(ret_text, ", id ");
+    text_add_hex(ret_text, self->id, GOSSIP_ID_SIZE);
+    text_add(ret_text, "\n");
+    add_epochs(subject, ret_text);
+    colour_add_label(ret_text, subject->colour, "boot");
+    text_print(ret_text, "%" PRIu64 "\n", stats->boot);
 }
 
 void plain_status(const struct subject *subject, struct text *ret_text)
 {
-    char address[GOSSIP_ADDRESS_TEXT_MAX] = "none: not running";
-    struct gossip_address bound = subject_address(subject);
     struct gossip_author self;
     struct gossip_stats stats;
 
@@ -706,26 +768,8 @@ void plain_status(const struct subject *subject, struct text *ret_text)
         ret_text->failed = true;
         return;
     }
-    if (subject->transport)
-        gossip_address_to_text(&bound, address);
-    colour_add_label(ret_text, subject->colour, "node");
-    text_print(ret_text, "%s\n", gossip_identity_name(subject->identity));
-    colour_add_label(ret_text, subject->colour, "cluster");
-    text_add_hex(ret_text, gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE);
-    if (gossip_generation(subject->gossip) > 0)
-        text_print(ret_text, ", renewal %" PRIu32, gossip_generation(subject->gossip));
-    text_add(ret_text, "\n");
-    colour_add_label(ret_text, subject->colour, "author");
-    text_print(ret_text, "%s, epoch ", names_get(subject->names, self.number));
-    text_add_hex(ret_text, self.epoch, GOSSIP_EPOCH_SIZE);
-    text_add(ret_text, ", id ");
-    text_add_hex(ret_text, self.id, GOSSIP_ID_SIZE);
-    text_add(ret_text, "\n");
-    add_epochs(subject, ret_text);
-    colour_add_label(ret_text, subject->colour, "address");
-    text_print(ret_text, "%s\n", address);
-    colour_add_label(ret_text, subject->colour, "boot");
-    text_print(ret_text, "%" PRIu64 "\n", stats.boot);
+    verdict_add_lines(subject, LABEL_WIDTH, ret_text);
+    add_process(subject, ret_text);
     colour_add_label(ret_text, subject->colour, "clock");
     plain_clock(subject->names, gossip_clock(subject->gossip), ret_text);
     text_add(ret_text, "\n");
@@ -745,7 +789,10 @@ void plain_status(const struct subject *subject, struct text *ret_text)
     add_held(subject, &stats, ret_text);
     add_peers(subject, ret_text);
     add_progress(subject, ret_text);
+    warnings_add_lines(subject, LABEL_WIDTH, ret_text);
+    add_home(subject, ret_text);
     plain_retention(subject, ret_text);
+    add_identity(subject, &self, &stats, ret_text);
     add_datagrams(subject, &stats, ret_text);
     add_budgets(subject, ret_text);
     colour_add_label(ret_text, subject->colour, "counters");

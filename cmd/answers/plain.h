@@ -32,8 +32,8 @@ void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);
 void plain_relation(const struct subject *subject, const struct shown_relation *relation,
                     struct text *ret_text);
-/* Errors as subject_peer(). */
-int plain_peers(const struct subject *subject, struct text *ret_text);
+/* A narrow table fits a terminal of 80 columns. Errors as subject_peer(). */
+int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_text);
 /* The result of an eviction. */
 void plain_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE],
                    struct text *ret_text);

@@ -25,13 +25,8 @@ static const struct {
         {"evicted",
          "the cluster has evicted or removed this node; ask whoever looks after the cluster. "
          "If it was only removed, stop it, and run `gossip join` with its --dir"},
-    [PROBLEM_ALONE] =
-        {"alone",
-         "there should be other nodes, and none of them answers; start one, check the network, and "
-         "look at `gossip peers`; if addresses have changed, name a member with --join, or use "
-         "--lan at all nodes of one network; if "
-         "`gossip members` at another node shows this one as left, `gossip remove` it there; if a "
-         "restore here or there has undone `gossip renew cluster`, repeat that"},
+    [PROBLEM_ALONE] = {"alone", "there should be other nodes, and none of them answers; start one, "
+                                "or check the network"},
     [PROBLEM_HELD] = {"held",
                       "events wait for others that no reachable node has; look at `gossip status`"},
     [PROBLEM_POISONOUS] = {"poisonous",
@@ -67,7 +62,73 @@ static const struct {
     [PROBLEM_LEAVING] = {"leaving",
                          "this node was told to leave, and takes no writes; it waits for another "
                          "member, which must first confirm its last writes or help to mend a fork"},
+    [PROBLEM_RUNS_TWICE] = {"runs-twice", "two machines run with the key of one member, and one of "
+                                          "them is cut off; `gossip status` names both"},
 };
+
+/* Causes come before their effects, and what needs a person before what ends by itself. */
+static const struct {
+    enum problem_kind kind;
+    struct problem_brief brief;
+} ranked[] = {
+    {PROBLEM_EVICTED,
+     {"the cluster has evicted this node, so nothing that it writes counts",
+      "ask whoever looks after the cluster for an invitation, and join with a new directory"}},
+    {PROBLEM_LEFT,
+     {"this node has left the cluster",
+      "run `gossip leave{dir}`, which stops it once another member knows"}},
+    {PROBLEM_LEAVING,
+     {"this node was told to leave, and needs an answer of another member first",
+      "start another member; to stay instead, restart this node"}},
+    {PROBLEM_READ_ONLY, {0}},
+    {PROBLEM_RUNS_TWICE, {0}},
+    {PROBLEM_REVOKED_KEY,
+     {"a key that is out or replaced has signed, in a partition or in a thief's hands",
+      "read the alarms of `gossip status{dir}`, evict whom you do not know, and run `gossip "
+      "dismiss{dir}`"}},
+    {PROBLEM_OVERSTEPPED,
+     {"{name} has signed a write beyond its limit, which no honest node does",
+      "run `gossip evict {member}{dir}`, which needs cluster.key or the right to evict"}},
+    {PROBLEM_GAP, {0}},
+    {PROBLEM_TOO_OLD, {0}},
+    {PROBLEM_STUCK, {0}},
+    {PROBLEM_ALONE, {0}},
+    {PROBLEM_POISONOUS,
+     {"events that have ended the process are skipped",
+      "find event=poison in the node's log, and mend the program"}},
+    {PROBLEM_HELD,
+     {"events wait for others that no reachable node has",
+      "start the member that has them; if it is gone, remove it"}},
+    {PROBLEM_UNHEARD, {0}},
+    {PROBLEM_STAMPS_AHEAD, {0}},
+    {PROBLEM_WAITING,
+     {"before it writes, the node asks others which of its events they have",
+      "wait a few seconds"}},
+    {PROBLEM_SET_BACK,
+     {"the store was restored or copied, and the node has not caught up yet",
+      "run `gossip wait caught-up{dir}`"}},
+    {PROBLEM_NO_VALUES,
+     {"the node is fetching its values, so keys may seem empty",
+      "run `gossip wait caught-up{dir}`; if this lasts, start a member that has all values"}},
+};
+_Static_assert(sizeof(ranked) / sizeof(*ranked) == PROBLEMS, "each problem has a rank");
+
+enum problem_kind problems_foremost(const bool has[PROBLEMS])
+{
+    for (size_t i = 0; i < PROBLEMS; i++)
+        if (has[ranked[i].kind])
+            return ranked[i].kind;
+    return PROBLEMS;
+}
+
+struct problem_brief problem_brief(enum problem_kind kind)
+{
+    size_t i = 0;
+
+    while (ranked[i].kind != kind)
+        i++;
+    return ranked[i].brief;
+}
 
 const char *problem_word(enum problem_kind kind)
 {
@@ -93,20 +154,46 @@ static bool expects_others(const struct subject *subject, const struct peer_coun
     return peers->known > 0 || unanswered > 0;
 }
 
-static void look_at_members(const struct subject *subject, bool has[PROBLEMS])
+/* The problem of a member's progress; PROBLEMS if it has none. */
+static enum problem_kind problem_of_member(const struct subject *subject, size_t index)
 {
     struct gossip_health health;
-    struct gossip_peer peer;
 
-    has[PROBLEM_TOO_OLD] = has[PROBLEM_UNHEARD] = false;
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (subject_is_former(subject, i, &peer) || !health_of(subject, i, &health) ||
-            !health_is_warning(subject, i, &health))
-            continue;
-        has[PROBLEM_STUCK] |= health.progress == GOSSIP_PROGRESS_STUCK;
-        has[PROBLEM_TOO_OLD] |= health.progress == GOSSIP_PROGRESS_TOO_OLD;
-        has[PROBLEM_UNHEARD] |= health.progress == GOSSIP_PROGRESS_UNHEARD &&
-                                subject->unheard_ms != 0 && health.for_ms >= subject->unheard_ms;
+    if (!health_of(subject, index, &health) || !health_is_warning(subject, index, &health))
+        return PROBLEMS;
+    if (health.progress == GOSSIP_PROGRESS_STUCK)
+        return PROBLEM_STUCK;
+    if (health.progress == GOSSIP_PROGRESS_TOO_OLD)
+        return PROBLEM_TOO_OLD;
+    return health.progress == GOSSIP_PROGRESS_UNHEARD && subject->unheard_ms != 0 &&
+                   health.for_ms >= subject->unheard_ms
+               ? PROBLEM_UNHEARD
+               : PROBLEMS;
+}
+
+static bool runs_twice(const struct subject *subject, size_t index)
+{
+    return host_symptoms(subject->gossip, index).cut_off_at != NULL;
+}
+
+size_t problems_find_member(const struct subject *subject, enum problem_kind kind)
+{
+    for (size_t i = gossip_member_count(subject->gossip); i-- > 0;)
+        if (kind == PROBLEM_RUNS_TWICE ? runs_twice(subject, i)
+                                       : problem_of_member(subject, i) == kind)
+            return i;
+    return SIZE_MAX;
+}
+
+static void look_at_members(const struct subject *subject, bool has[PROBLEMS])
+{
+    has[PROBLEM_TOO_OLD] = has[PROBLEM_UNHEARD] = has[PROBLEM_RUNS_TWICE] = false;
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        enum problem_kind kind = problem_of_member(subject, i);
+
+        if (kind != PROBLEMS)
+            has[kind] = true;
+        has[PROBLEM_RUNS_TWICE] |= runs_twice(subject, i);
     }
 }
 

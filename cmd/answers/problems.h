@@ -26,6 +26,7 @@ enum problem_kind {
     PROBLEM_REVOKED_KEY,
     PROBLEM_OVERSTEPPED,
     PROBLEM_LEAVING,
+    PROBLEM_RUNS_TWICE,
     PROBLEMS,
 };
 
@@ -36,6 +37,19 @@ const char *problem_word(enum problem_kind kind);
 
 /* Tells for every possible problem whether the node has it. */
 void problems_look(const struct subject *subject, bool ret_has[PROBLEMS]);
+
+/* The one of these problems that is likely the cause of the others; PROBLEMS if there is none. */
+enum problem_kind problems_foremost(const bool has[PROBLEMS]);
+
+/* The member that has this problem, which may be this node; SIZE_MAX if none has. */
+size_t problems_find_member(const struct subject *subject, enum problem_kind kind);
+
+/* What a verdict says of a problem, unless verdict.c knows more. Both are for advice_add(). */
+struct problem_brief {
+    const char *cause;
+    const char *step;
+};
+struct problem_brief problem_brief(enum problem_kind kind);
 
 /* Whether the node can serve. If not, adds the first reason. */
 bool problems_is_ready(const struct subject *subject, struct text *ret_reason);

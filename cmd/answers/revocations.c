@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/members.h"
 #include "cmd/args/rights.h"
 #include "cmd/base/colour.h"
@@ -91,13 +92,12 @@ size_t revocations_add_lacking(const struct subject *subject, struct text *ret_t
     return count;
 }
 
-size_t revocations_add_warnings(const struct subject *subject, size_t label_width,
-                                struct text *ret_text)
+size_t revocations_add_alarms(const struct subject *subject, size_t label_width,
+                              struct text *ret_text)
 {
     size_t alarms = host_alarm_count(subject->gossip);
     struct gossip_signed record;
     size_t count = 0;
-    size_t index = 0;
 
     for (; count < ALARMS_SHOWN && gossip_alarm_get(subject->gossip, count, &record) == GOSSIP_OK;
          count++) {
@@ -106,24 +106,18 @@ size_t revocations_add_warnings(const struct subject *subject, size_t label_widt
         revocations_describe(subject, record.bytes, record.size, ret_text);
         if (count + 1 == ALARMS_SHOWN && alarms > ALARMS_SHOWN)
             text_print(ret_text, ", and %zu more records", alarms - ALARMS_SHOWN);
-        text_add(ret_text,
-                 count + 1 == alarms || count + 1 == ALARMS_SHOWN ? "; " ALARM_ADVICE "\n" : "\n");
+        if (count + 1 == alarms || count + 1 == ALARMS_SHOWN)
+            advice_add(subject, "; " ALARM_ADVICE, SIZE_MAX, ret_text);
+        text_add(ret_text, "\n");
     }
     if (members_next(subject, members_has_overstepped, NULL, &(size_t){0})) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "alarm ", label_width);
         members_add_names(subject, members_has_overstepped, NULL, ret_text);
         text_add(ret_text, " has signed a write beyond its limit, which was refused; no honest "
-                           "node does that, so `gossip evict` it\n");
+                           "node does that, so evict it\n");
         count++;
     }
-    /* Nobody confirms anything to a node that is out. */
-    if (subject_is_out(subject, gossip_identity_key(subject->identity)) ||
-        !members_next(subject, members_lacks_revocation, NULL, &index))
-        return count;
-    colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-    revocations_add_lacking(subject, ret_text);
-    text_add(ret_text, "; start or remove such members, and run `gossip wait revocations`\n");
-    return count + 1;
+    return count;
 }
 
 void revocations_put_alarms(const struct subject *subject, const char *key, struct text *ret_text)

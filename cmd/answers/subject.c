@@ -2,11 +2,14 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "cmd/answers/health.h"
 #include "cmd/base/full_disk.h"
 #include "gossip/library/host.h"
 #include "store/base/files.h"
+#include "store/base/node_files.h"
 
 const char *const reach_words[] = {
     [REACH_UNREACHED] = "unreached", [REACH_ALIVE] = "alive", [REACH_SILENT] = "silent",
@@ -329,6 +332,24 @@ bool subject_room(const struct subject *subject, struct gossip_room *ret_room)
 {
     *ret_room = (struct gossip_room){.size = sizeof(*ret_room)};
     return gossip_room(subject->gossip, ret_room) == GOSSIP_OK;
+}
+
+bool subject_volume(const struct subject *subject, struct shown_volume *ret_volume)
+{
+    struct statvfs volume;
+
+    if (!subject->home || fstatvfs(subject->home->descriptor, &volume) < 0 || volume.f_blocks == 0)
+        return false;
+    *ret_volume = (struct shown_volume){(uint64_t)volume.f_blocks * volume.f_frsize,
+                                        (uint64_t)volume.f_bavail * volume.f_frsize};
+    return true;
+}
+
+bool subject_holds_cluster_key(const struct subject *subject)
+{
+    struct stat status;
+
+    return subject->home && fstatat(subject->home->descriptor, DIRECTORY_CLUSTER, &status, 0) == 0;
 }
 
 /* A few of the newest events stand for all: to add them up would read them all. */

@@ -38,11 +38,18 @@ struct key_count {
     uint64_t conflicts; /* That have several. */
 };
 
+/* The directory of a running node. */
+struct node_home {
+    const char *path; /* Absolute. */
+    int descriptor;
+};
+
 struct subject {
     struct gossip *gossip;
     const struct gossip_identity *identity;
     struct gossip_transport *transport; /* NULL: the node is not running. */
     const struct names *names;
+    const struct node_home *home;        /* NULL: the node is virtual, or not running. */
     const struct join_list *joins;       /* The nodes to join; NULL: the node is not running. */
     const struct shown_pruning *pruning; /* By --keep; or NULL. */
     uint64_t unheard_ms;                 /* --unheard-after; 0: none. */
@@ -198,6 +205,18 @@ extern const char *const cut_words[];      /* By gossip_author.is_forked. */
 
 /* Returns false if the store cannot measure its room. */
 bool subject_room(const struct subject *subject, struct gossip_room *ret_room);
+
+/* The file system of the node's directory, in bytes. */
+struct shown_volume {
+    uint64_t size;
+    uint64_t free; /* For an ordinary user. */
+};
+
+/* Returns false if the volume is not known, or tells no size. */
+bool subject_volume(const struct subject *subject, struct shown_volume *ret_volume);
+
+/* Whether the file cluster.key is in the node's directory. */
+bool subject_holds_cluster_key(const struct subject *subject);
 
 /* About the room of the events that stay because this member has not confirmed them. */
 uint64_t subject_kept_for(const struct subject *subject, const struct gossip_member *member);

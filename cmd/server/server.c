@@ -260,6 +260,7 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
                 .store = server->store,
                 .counted = server->store,
                 .directory = &server->directory,
+                .home = &server->home,
                 .turns = &server->turns,
                 .payload_max = options->node.payload_max,
                 .joins = joins_list(server->joins),
@@ -623,7 +624,8 @@ static int run_gossip(struct gossip_server *server, bool is_last)
         troubles_run(&server->troubles,
                      (struct subject){.gossip = server->gossip,
                                       .identity = server->identity,
-                                      .transport = server->transport},
+                                      .transport = server->transport,
+                                      .home = &server->home},
                      gossip_system_time(), server->log);
     return error;
 }
@@ -861,6 +863,7 @@ int server_start(struct gossip_server *server)
     server->path = file_anchor(file_system_real(), server->directory.path);
     if (!server->path)
         complain("no memory to start a node; free some and try again");
+    server->home = (struct node_home){server->path, server->directory.descriptor};
     error = server->path ? open_node(server, options) : GOSSIP_ERR_NOMEM;
     if (error < 0 || options->is_check) {
         close_node(server);
@@ -870,6 +873,7 @@ int server_start(struct gossip_server *server)
     log_faults(server);
     log_advertised(server);
     log_groups(server);
+    host_compare_clocks(server->gossip);
     server->directory.path = server->path; /* Messages have named it as the user did. */
     api_note_turn(server->api);
     return GOSSIP_OK;

@@ -61,6 +61,7 @@ struct gossip_server {
     struct loop_turns turns;
     int error;  /* That has stopped it. */
     char *path; /* Of the directory, for after a chdir(). */
+    struct node_home home;
     struct process_mark process;
     bool is_disowned;
 

@@ -51,6 +51,7 @@ static const struct {
      "  exchange    Two nodes compare their events, and fetch what they lack (anti-entropy).\n"
      "  floor       The point up to which a node has pruned its events (low-water mark). A node\n"
      "              that takes a floor gets the values without these events.\n"
+     "  foreign     A greeting that fits no secret of this cluster, so it is of another one.\n"
      "  fork        Two different events with one name (equivocation).\n"
      "  former      A former member has left, has expired, or was removed or evicted. A former\n"
      "              author belongs to such a member, or its node has gone on in a later epoch.\n"
@@ -69,6 +70,7 @@ static const struct {
      "              --received-by wait for such confirmations.\n"
      "  remove      To put out a member that is gone. All its events still count.\n"
      "  renewal     A new key for the cluster or for a node (key rotation).\n"
+     "  replayed    A datagram that has come before, or is of a process that seems to have ended.\n"
      "  reserve     Room that a node holds back, so that it can prune on a full disk.\n"
      "  revocation  An eviction, a removal, or a renewal of the cluster's key.\n"
      "  seal        An author's signature over its events up to one of them.\n"
@@ -76,6 +78,8 @@ static const struct {
      "              (rollback).\n"
      "  stamp       An event's time, which never goes back (hybrid logical clock).\n"
      "  stranger    A node that is refused because a revoked key has admitted it.\n"
+     "  unproven    A member's datagram from an address or a start that has answered no greeting\n"
+     "              yet. A few are normal after a restart.\n"
      "  value       The data of a put that no later put or delete of its key has replaced.\n"},
     {"exit", "what the exit codes mean",
      "   0  ok\n"
@@ -178,17 +182,16 @@ const char *command_topic(const char *name)
 /* The order of `gossip help`: what everybody needs comes first, and repairs come last. */
 static const struct {
     const char *title;
-    const char *verbs[13];
+    const char *verbs[14];
 } sections[] = {
     {"Every day",
      {"init", "node", "invite", "join", "put", "get", "delete", "keys", "publish", "watch",
-      "status", "stop"}},
+      "status", "top", "stop"}},
     {"More on values and events",
      {"view", "load", "undo", "resolve", "log", "clock", "relation", "wait"}},
     {"Experiments", {"dev", "lab"}},
     {"Looking after a cluster",
-     {"peers", "members", "top", "leave", "remove", "backup", "prune", "compact", "export",
-      "import"}},
+     {"peers", "members", "leave", "remove", "backup", "prune", "compact", "export", "import"}},
     {"Repairs", {"verify", "restore", "recover", "take-floor", "proof"}},
     {"Keys and theft", {"key", "renew", "evict", "admit", "dismiss"}},
     {"This command", {"help", "version"}},

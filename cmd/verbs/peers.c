@@ -1,7 +1,25 @@
 #include "cmd/args/command.h"
 
+#include <unistd.h>
+
 #include "cmd/answers/fields.h"
 #include "cmd/verbs/ask.h"
+
+static enum exit_code run_peers(struct command_line *line)
+{
+    enum { FORMER = 1, SHORT = 2 }; /* The rows, as bits. */
+    struct ask question = {.method = "GET", .path = "/v1/peers"};
+
+    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+        return line->code;
+    question.plain = !line->json;
+    ask_add(&question, "former", line->given & FORMER ? "1" : NULL);
+    ask_add(&question, "short", line->given & SHORT ? "1" : NULL);
+    /* Scripts rely on all columns, and only keys tell former members apart. */
+    if (question.plain && !(line->given & FORMER) && isatty(STDOUT_FILENO))
+        ask_add(&question, "narrow", "1");
+    return ask(&question, line->directory);
+}
 
 static const struct command_option peers_options[] = {{ASK_FORMER}, {ASK_SHORT}, {.name = NULL}};
 
@@ -10,13 +28,15 @@ const struct command command_peers = {
     .group = GROUP_STATE,
     .summary = "show the other nodes",
     .usage = "[--dir D] [--former | --short] [--json]",
-    .text = "Shows each known node: its address, its state, and whether it had the same\n"
-            "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
-            "tells when the oldest of them was written. Needs a running node.\n",
+    .text =
+        "Shows each known node: its address, its state, and whether it had the same\n"
+        "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
+        "tells when the oldest of them was written. A terminal gets fewer columns, except with\n"
+        "--former. Needs a running node.\n",
     .json = "one object a line",
     .fields = peer_fields,
     .options = peers_options,
     .examples = "  gossip peers --dir n1\n"
                 "  gossip peers --dir n1 --json | jq -r 'select(.state==\"silent\").name'\n",
-    .request = {"GET", "/v1/peers"},
+    .run = run_peers,
 };

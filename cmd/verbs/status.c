@@ -44,7 +44,8 @@ static const struct command_option status_options[] = {
     {.name = "exit-code",
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
-             "no-values, stuck, unheard, too-old, revoked-key, overstepped or leaving"},
+             "no-values, stuck, unheard, too-old, revoked-key, overstepped, leaving or "
+             "runs-twice"},
     {ASK_FORMER},
     {ASK_SHORT},
     {.name = NULL},
@@ -53,12 +54,13 @@ static const struct command_option status_options[] = {
 const struct command command_status = {
     .name = "status",
     .group = GROUP_STATE,
-    .summary = "show the node itself: identity, clock, problems, counters",
+    .summary = "say whether the node is well, and what to do if not",
     .usage = "[--dir D] [--exit-code] [--former | --short] [--json]",
     .options = status_options,
     .text =
-        "Shows who the node is, its clock, whether it can write, which events wait for others,\n"
-        "who holds pruning back, and counters since its start. Needs a running node.\n",
+        "Begins with the verdict: ok, a warning or a problem, and then the likely step. Below it\n"
+        "stand the node's version, its clock, whether it can write, the room on its volume, who\n"
+        "holds pruning back, and counters since its start. Needs a running node.\n",
     .json = "one object",
     .examples = "  gossip status --dir n1\n"
                 "  gossip status --dir n1 --exit-code > /dev/null || echo look after n1\n"

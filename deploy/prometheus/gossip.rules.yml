@@ -87,7 +87,7 @@ groups:
         annotations:
           description: Events wait for others that no reachable node has. Start the nodes that are down.
       - alert: GossipNodeHarmed
-        expr: gossip_problem{problem=~"evicted|set-back|poisonous|overstepped"} == 1
+        expr: gossip_problem{problem=~"evicted|set-back|poisonous|overstepped|runs-twice"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -176,3 +176,9 @@ groups:
         labels: {severity: warning}
         annotations:
           description: The clock of this node was ahead and was set back.
+      - alert: GossipWarning
+        expr: gossip_warning{warning=~"clock|other-cluster"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          description: A clock is wrong, or nodes of another cluster call. gossip status names the step.

@@ -62,6 +62,7 @@ programs = {
   'stories_room': {'suites': ['long']},
   'stories_values': {'suites': ['long']},
   'suspicion': {'joined': 'worlds', 'timeout': 600},
+  'symptoms': {'suites': ['long']},
   'ttl': {},
   'undo': {'timeout': 600},
   'values_rules': {'joined': 'values', 'timeout': 600},

@@ -50,7 +50,7 @@ LAYERS = {
 # rows, and those in its own string, with which it forms a circle.
 SYNC_ROWS = [
     ["congestion", "window", "relay", "catch_up", "reboot", "records_first", "pruned_branch",
-     "race", "uplink"],
+     "race", "uplink", "skew"],
     ["forward"],
     ["flow serve", "readiness"],
     ["spread", "pages"],
@@ -84,7 +84,7 @@ LARGEST_CIRCLES = {
     "gossip/format": 3, "gossip/values": 2, "gossip/members": 5, "gossip/publish": 2, "gossip/sync": 5,
     "gossip/library": 3, "gossip/library/writes": 4,
     "store/base": 3, "store/memory": 2, "store/virtual": 2,
-    "cmd/base": 2, "cmd/answers": 4, "cmd/server/api": 33, "cmd/sim/checker": 10, "cmd/sim/world": 11,
+    "cmd/base": 2, "cmd/answers": 2, "cmd/server/api": 33, "cmd/sim/checker": 10, "cmd/sim/world": 11,
     "cmd/sim/script": 10, "cmd/sim/play": 6, "cmd/lab/local": 6, "cmd/lab/run": 2, "cmd/lab/hand": 2,
     "cmd/verbs": 2,
 }
@@ -188,6 +188,7 @@ FIELD_OWNERS = {
     "members/renewals": ["keyring.cluster", "keyring.missed_generation"],
     "members/revocations": ["revocations", "holdings.records", "holdings.revocations"],
     "members/standing": ["own_standing", "peers.out_count"],
+    "members/symptoms": ["symptoms", "answerer", "vain_hellos", "gossip_node.callers"],
     "members/taken_back": ["gossip_node.has_unnamed"],
     "publish/branch_fetch": ["branch_fetch", "reissue.fetches", "reissue.fetch_count", "reissue.fetching",
                              "reissue.seeks", "reissue.seek_ms"],
@@ -210,7 +211,8 @@ FIELD_OWNERS = {
     "sync/amnesia": ["amnesia", "reboot.noted", "reboot.was_running"],
     "sync/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp", "holdings.branch_cuts"],
     "sync/authentication": ["since_start.refused", "strangers"],
-    "sync/clone": ["clone", "gossip_node.clone"],
+    "sync/clone": ["clone", "gossip_node.clone", "challenge"],
+    "sync/skew": ["skew", "skew_peer"],
     "sync/beacons": ["beacons"],
     "sync/flow": ["flows"],
     "sync/forks": ["inquiries", "inquiry"],

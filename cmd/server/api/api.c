@@ -240,6 +240,7 @@ struct subject api_subject(const struct api *api)
     return (struct subject){.gossip = api->options.gossip,
                             .identity = api->options.identity,
                             .transport = api->options.transport,
+                            .home = api->options.home,
                             .joins = api->options.joins,
                             .pruning =
                                 pruner_timeout_ms(&api->pruner) >= 0 ? &api->pruner.keeping : NULL,

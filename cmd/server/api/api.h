@@ -39,6 +39,7 @@ struct api_options {
      * /metrics does not show the store's calls. */
     const struct gossip_store *counted;
     const struct directory *directory; /* The node's files, for /metrics; may be NULL. */
+    const struct node_home *home;      /* Of a running node; may be NULL. */
     bool has_not_joined; /* A stopped node that has yet to get the values of its cluster. */
     const struct loop_turns *turns; /* For /metrics; may be NULL. */
     uint32_t payload_max;

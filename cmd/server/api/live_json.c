@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "cmd/answers/health.h"
-#include "cmd/answers/problems.h"
+#include "cmd/answers/verdict.h"
+#include "cmd/answers/warnings.h"
 #include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
 
@@ -33,7 +33,7 @@ static void add_warnings(const struct subject *subject, struct text *text)
     struct text lines = {0};
 
     plain.colour = false;
-    health_add_warnings(&plain, LABEL_WIDTH, &lines);
+    warnings_add_lines(&plain, LABEL_WIDTH, &lines);
     json_open_list(text, "warnings");
     for (size_t at = LABEL_WIDTH; at < lines.size && !lines.failed;) {
         size_t length = strcspn(lines.data + at, "\n");
@@ -115,6 +115,7 @@ void live_json_begin(const struct live *live, const struct subject *subject, uin
     json_put_text(ret_text, "summary", &summary);
     add_problems(subject, ret_text);
     add_warnings(subject, ret_text);
+    verdict_put(subject, ret_text);
     json_put_number(ret_text, "kept", subject_events_kept(subject));
     json_put_number(ret_text, "files", has_room ? room.files : 0);
     json_put_number(ret_text, "limit", has_room ? room.limit : 0);

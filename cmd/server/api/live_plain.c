@@ -5,9 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/answers/health.h"
-#include "cmd/answers/problems.h"
 #include "cmd/answers/plain.h"
+#include "cmd/answers/verdict.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 
@@ -54,32 +53,6 @@ static void add_rate(struct text *text, double rate, const char *words)
     text_print(text, "%.*f%s", rate > 0 && rate < 10, rate, words);
 }
 
-static void add_health(const struct subject *subject, struct text *text)
-{
-    bool has[PROBLEMS];
-    struct text warnings = {0};
-    size_t size = text->size;
-    size_t count;
-
-    problems_look(subject, has);
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
-        if (!has[i])
-            continue;
-        colour_add(text, subject->colour, COLOUR_BAD, "problem", 9);
-        problem_text(i, text);
-        text_add(text, "\n");
-    }
-    if (text->size > size)
-        return;
-    /* The rows of the members tell which. */
-    count = health_add_warnings(subject, 0, &warnings);
-    text_clear(&warnings);
-    colour_add(text, subject->colour, COLOUR_HEADING, "health", 9);
-    colour_add(text, subject->colour, count > 0 ? COLOUR_UNSURE : COLOUR_GOOD,
-               count > 0 ? "warning: look at `gossip status`" : "ok", 0);
-    text_add(text, "\n");
-}
-
 static void add_node(const struct live *live, const struct subject *subject, struct text *text)
 {
     struct gossip_room room;
@@ -90,7 +63,7 @@ static void add_node(const struct live *live, const struct subject *subject, str
     text_add(text, ": ");
     lags_add_summary(&live->lags, text);
     text_add(text, "\n");
-    add_health(subject, text);
+    verdict_add_lines(subject, strlen("network  "), text);
     colour_add(text, subject->colour, COLOUR_HEADING, "events", 9);
     add_rate(text, live->rates[RATE_PUBLISHED], "/s written, ");
     add_rate(text, live->rates[RATE_DELIVERED], "/s received, in ");

@@ -5,11 +5,11 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "cmd/answers/fields.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/problems.h"
+#include "cmd/answers/warnings.h"
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/node/process.h"
@@ -79,15 +79,17 @@ struct figures {
     struct gossip_room room;
     bool has_room;
     uint64_t problems[PROBLEMS];
+    uint64_t warnings[WARNINGS];
     uint64_t events;
     uint64_t file_sizes[2];
-    uint64_t disk_free;
+    struct shown_volume volume;
 
     /* Of the members. */
     uint64_t progresses[PROGRESSES];
     uint64_t holds[GOSSIP_HOLD_OLD + 1];
     uint64_t lacking_revocation;
     uint64_t absent;
+    uint64_t one_way;
     uint64_t overtaken;
     uint64_t kept_bytes;
     /* Only the one that holds back most, so that a large cluster has no more series. */
@@ -110,6 +112,7 @@ static void gather_members(const struct subject *subject, struct figures *all)
             all->progresses[health.progress]++;
         all->holds[member.hold]++;
         all->lacking_revocation += member.lacks_revocation;
+        all->one_way += host_symptoms(subject->gossip, i).greets_from != NULL;
         all->absent += member.is_absent;
         all->overtaken += member.is_overtaken;
         all->kept_bytes = most(all->kept_bytes, subject_kept_for(subject, &member));
@@ -123,13 +126,10 @@ static void gather_members(const struct subject *subject, struct figures *all)
 static void gather_files(const struct directory *directory, struct figures *all)
 {
     struct stat status;
-    struct statvfs disk;
 
     for (size_t i = 0; file_words[i]; i++)
         if (fstatat(directory->descriptor, file_words[i], &status, AT_SYMLINK_NOFOLLOW) == 0)
             all->file_sizes[i] = (uint64_t)status.st_size;
-    if (fstatvfs(directory->descriptor, &disk) == 0)
-        all->disk_free = (uint64_t)disk.f_bavail * disk.f_frsize;
 }
 
 /* Returns false if the node cannot be read. */
@@ -141,7 +141,7 @@ static bool gather(const struct api *api, const struct subject *subject, struct 
 
     *all = (struct figures){.floor.size = sizeof(all->floor),
                             .file_sizes = {UNKNOWN, UNKNOWN},
-                            .disk_free = UNKNOWN,
+                            .volume = {UNKNOWN, UNKNOWN},
                             .holder.name = "",
                             .kept_words[KEPT_FAILED] = "failed"};
     if (gossip_author(gossip, gossip_self(gossip), &self) < 0 ||
@@ -157,6 +157,9 @@ static bool gather(const struct api *api, const struct subject *subject, struct 
         all->problem_words[i] = problem_word(i);
         all->problems[i] = has[i];
     }
+    for (enum warning_kind i = 0; i < WARNINGS; i++)
+        all->warnings[i] = warning_holds(subject, i);
+    (void)subject_volume(subject, &all->volume);
     for (enum gossip_verdict i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
         all->verdict_words[i] = gossip_verdict_name(i);
     for (enum gossip_budget i = 0;
@@ -272,6 +275,8 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          ONE_OF("state", start_words, all->start.state)},
         {"gossip_problem", "1 for each problem that gossip status --exit-code reports.",
          EACH("problem", all->problem_words, all->problems)},
+        {"gossip_warning", "1 for each warning that gossip status gives about the node itself.",
+         EACH("warning", warning_words, all->warnings)},
         {"gossip_boot", "Grows by 1 at each start, and by 2^20 after a new epoch.",
          .value = all->stats.boot},
         {.fields = counter_fields, .row = &all->stats},
@@ -293,6 +298,8 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          ONE_OF("state", progress_words, health_of_self(subject).progress)},
         {"gossip_members", "Other members, by how they stand to this node.",
          EACH("state", progress_words, all->progresses)},
+        {"gossip_members_one_way", "Members whose greetings arrive, but which get no answers.",
+         .value = all->one_way},
         {"gossip_members_lacking_revocation",
          "Members that have not confirmed every eviction, removal and renewal.",
          .value = all->lacking_revocation},
@@ -341,7 +348,8 @@ static void add_all(struct api *api, const struct subject *subject, const struct
         {"gossip_store_size_bytes", "The size of the store's database and of the log beside it.",
          EACH("file", file_words, all->file_sizes), .is_left_out = !api->options.directory},
         {"gossip_store_disk_free_bytes", "Room left for the node on the disk of the store.",
-         .value = all->disk_free},
+         .value = all->volume.free},
+        {"gossip_store_disk_size_bytes", "The size of that disk.", .value = all->volume.size},
         {.fields = room_fields, .row = &all->room, .is_left_out = !all->has_room},
         {"gossip_pruning_holder_bytes",
          "About the room of the events that stay for the member that holds back most.",

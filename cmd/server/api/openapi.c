@@ -48,9 +48,12 @@ static const struct {
      "disk:Disk|null,floor:Floor,"
      "pruning:{keep_ms?:integer,keep_bytes?:integer,keep_events?:integer,why?:string,"
      "waits_for:[Holder]},renewals:integer,renewals_held:integer,transport?:<integer>,joins?:[{@"
-     "join}]}"},
+     "join}],verdict:Verdict,running_ms:integer,holds_cluster_key:boolean,"
+     "volume?:{size:integer,free:integer}}"},
+    {"Verdict", "{level:string,cause:string|null,step:string|null}"},
     {"Live", "{node:string,version:string,started_ms:integer,time_ms:integer,summary:string,"
-             "problems:[string],warnings:[string],kept:integer,files:integer,limit:integer,"
+             "problems:[string],warnings:[string],verdict:Verdict,kept:integer,files:integer,"
+             "limit:integer,"
              "rates:<number>,members:[{name:string,key:string,self:boolean,"
              "address:string|null,state:string,level:string,why:string,lacks:integer|null,"
              "behind_ms:integer|null,heard_ms:integer|null,shown_as:string}],"

@@ -167,6 +167,7 @@ const struct route routes[] = {
      .answer = "{a:string,b:string,relation:string}", .handle = api_handle_relation},
     {ROUTE("GET", "/v1/peers", "peers", "The nodes that this one knows."),
      FOR(READER),
+     .parameters = TAKES(FLAG("narrow", "in text, four columns less")),
      .form = ROUTE_LIST, .answer = "Peer", .handle = api_handle_peers},
     {ROUTE("GET", "/v1/members", "members", "The members, and last this node."),
      FOR(READER),

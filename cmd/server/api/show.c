@@ -107,7 +107,9 @@ void api_handle_peers(struct api *api, const struct subject *subject,
                       const struct api_request *request, struct api_response *response)
 {
     size_t count = request->plain ? 0 : gossip_peer_count(api->options.gossip);
-    int error = request->plain ? plain_peers(subject, &response->body) : GOSSIP_OK;
+    int error = request->plain
+                    ? plain_peers(subject, api_is_set(request, "narrow"), &response->body)
+                    : GOSSIP_OK;
     struct shown_peer peer;
 
     for (size_t i = 0; i < count && error >= 0; i++) {

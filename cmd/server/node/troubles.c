@@ -3,51 +3,74 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/names.h"
+#include "cmd/answers/problems.h"
 #include "cmd/answers/revocations.h"
 #include "cmd/base/now.h"
 #include "gossip/library/host.h"
 
 enum { LOOK_MS = 1000, ALARMS_SHOWN = 3 };
 
-static void tell(struct subject subject, size_t index, const struct gossip_health *health,
-                 bool is_trouble, struct log *log)
+/* Logs a trouble and empties both texts. If they are empty, logs that it is over. */
+static void tell(const struct subject *subject, size_t index, const char *kind, struct text *reason,
+                 struct text *next, struct log *log)
 {
-    struct gossip_peer peer = {.name = gossip_identity_name(subject.identity)};
-    struct names *names = NULL;
-    struct text reason = {0};
+    struct gossip_peer peer = {.name = gossip_identity_name(subject->identity)};
+    bool is_trouble = reason->size > 0 || reason->failed;
 
-    (void)gossip_peer(subject.gossip, index, &peer); /* Else it is this node. */
-    if (is_trouble && names_of(subject.gossip, &names) < 0)
-        return;
-    subject.names = names;
+    (void)gossip_peer(subject->gossip, index, &peer); /* Else it is this node. */
     if (is_trouble)
         log_begin(log, MESSAGE_TROUBLE);
     else
         log_begin(log, MESSAGE_TROUBLE_OVER);
     log_add(log, FIELD_NODE, peer.name);
-    log_add(log, FIELD_KIND, progress_words[health->progress]);
+    log_add(log, FIELD_KIND, kind);
     if (is_trouble) {
-        const char *next = health_explain(&subject, index, health, &reason);
-
-        log_add(log, FIELD_REASON, reason.failed ? "" : reason.data);
-        log_add(log, FIELD_NEXT, next);
-        names_destroy(names);
+        log_add(log, FIELD_REASON, reason->failed ? "" : reason->data);
+        log_add(log, FIELD_NEXT, next->failed ? "" : next->data);
     }
     log_end(log);
-    text_clear(&reason);
+    text_clear(reason);
+    text_clear(next);
+}
+
+static void tell_progress(struct subject subject, size_t index, const struct gossip_health *health,
+                          bool is_trouble, struct log *log)
+{
+    struct names *names = NULL;
+    struct text reason = {0};
+    struct text next = {0};
+
+    if (is_trouble) {
+        if (names_of(subject.gossip, &names) < 0)
+            return;
+        subject.names = names;
+        advice_add(&subject, health_explain(&subject, index, health, &reason), index, &next);
+        names_destroy(names);
+    }
+    tell(&subject, index, progress_words[health->progress], &reason, &next, log);
 }
 
 /* To be behind is no trouble: every new node is. */
 static void look(struct troubles *troubles, const struct subject *subject, size_t index,
-                 uint8_t *told, struct log *log)
+                 struct told *told, struct log *log)
 {
+    struct host_symptoms symptoms = host_symptoms(subject->gossip, index);
+    bool is_one_way = symptoms.greets_from != NULL;
     struct gossip_health health;
     bool is_trouble;
 
+    if (told->runs_twice != (symptoms.cut_off_at != NULL)) {
+        struct text reason = {0};
+        struct text next = {0};
+
+        told->runs_twice = warning_tell_twice(subject, index, &reason, &next);
+        tell(subject, index, problem_word(PROBLEM_RUNS_TWICE), &reason, &next, log);
+    }
     if (!health_of(subject, index, &health)) {
-        *told = 0;
+        told->progress = 0;
         return;
     }
     is_trouble =
@@ -57,11 +80,31 @@ static void look(struct troubles *troubles, const struct subject *subject, size_
         return;
     }
     /* A budget lets events in by turns, so the node is "behind" in between. */
-    if (*told == (is_trouble ? health.progress : 0) ||
-        (*told == GOSSIP_PROGRESS_BUDGET && health.progress == GOSSIP_PROGRESS_BEHIND))
+    if (told->progress == GOSSIP_PROGRESS_BUDGET && health.progress == GOSSIP_PROGRESS_BEHIND)
         return;
-    *told = is_trouble ? (uint8_t)health.progress : 0;
-    tell(*subject, index, &health, is_trouble, log);
+    if (told->progress == (is_trouble ? health.progress : 0) &&
+        (!is_trouble || !is_one_way || told->is_one_way))
+        return;
+    told->progress = is_trouble ? (uint8_t)health.progress : 0;
+    told->is_one_way = is_one_way;
+    tell_progress(*subject, index, &health, is_trouble, log);
+}
+
+/* The other warnings have messages of their own, or follow from a command. */
+static void look_at_node(struct troubles *troubles, const struct subject *subject, struct log *log)
+{
+    static const enum warning_kind logged[] = {WARNING_DISK_LOW, WARNING_CLOCK,
+                                               WARNING_OTHER_CLUSTER};
+
+    for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++) {
+        struct text reason = {0};
+        struct text next = {0};
+
+        if (warning_holds(subject, logged[i]) == troubles->warnings[logged[i]])
+            continue;
+        troubles->warnings[logged[i]] = warning_explain(subject, logged[i], &reason, &next);
+        tell(subject, SIZE_MAX, warning_words[logged[i]], &reason, &next, log);
+    }
 }
 
 /* Alarms have no order, so a new one makes the log show the first few again. */
@@ -72,6 +115,7 @@ static void look_at_alarms(struct troubles *troubles, const struct subject *subj
     bool has_new = count > troubles->alarms;
     struct gossip_signed record;
     struct text reason = {0};
+    struct text next = {0};
 
     troubles->alarms = count;
     if (!has_new)
@@ -84,9 +128,11 @@ static void look_at_alarms(struct troubles *troubles, const struct subject *subj
     log_begin(log, MESSAGE_REVOKED_KEY);
     log_add_number(log, FIELD_COUNT, count);
     log_add(log, FIELD_REASON, reason.failed ? "" : reason.data);
-    log_add(log, FIELD_NEXT, ALARM_ADVICE);
+    advice_add(subject, ALARM_ADVICE, SIZE_MAX, &next);
+    log_add(log, FIELD_NEXT, next.failed ? "" : next.data);
     log_end(log);
     text_clear(&reason);
+    text_clear(&next);
 }
 
 void troubles_run(struct troubles *troubles, struct subject subject, struct gossip_time *time,
@@ -99,14 +145,15 @@ void troubles_run(struct troubles *troubles, struct subject subject, struct goss
         return;
     troubles->due_ms = now_of(time) + LOOK_MS;
     if (troubles->capacity <= count) {
-        uint8_t *told = realloc(troubles->told, count + 1);
+        struct told *told = reallocarray(troubles->told, count + 1, sizeof(*told));
 
         if (!told)
             return; /* The next look tries again. */
-        memset(told + troubles->capacity, 0, count + 1 - troubles->capacity);
+        memset(told + troubles->capacity, 0, (count + 1 - troubles->capacity) * sizeof(*told));
         troubles->told = told;
         troubles->capacity = count + 1;
     }
+    look_at_node(troubles, &subject, log);
     look(troubles, &subject, count, troubles->told, log);
     troubles->is_pending = false;
     for (size_t i = 0; i < count; i++)

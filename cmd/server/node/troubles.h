@@ -4,13 +4,17 @@
 #ifndef CMD_TROUBLES_H
 #define CMD_TROUBLES_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/answers/warnings.h"
 #include "cmd/server/node/log.h"
 
 /* All zero at first. */
 struct troubles {
-    uint8_t
-        *told; /* For this node and then each peer: the progress that the log has shown; 0: none. */
+    struct told {
+        uint8_t progress; /* 0: no trouble. */
+        bool is_one_way;
+        bool runs_twice;
+    } * told; /* What the log has shown, of this node and then each peer. */
+    bool warnings[WARNINGS];
     size_t capacity;
     size_t alarms; /* At the last look. */
     uint64_t due_ms;

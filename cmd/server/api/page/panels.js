@@ -34,9 +34,16 @@ function showSummary(text, className) {
 }
 
 // The verdict of `gossip status` and `gossip top`: [text, class].
-function healthOf({problems, warnings}) {
-  if (problems.length) return [counted(problems.length, 'problem'), 'bad'];
-  return warnings.length ? ['warning', 'unsure'] : ['ok', 'ok'];
+function healthOf({problems, verdict}) {
+  if (verdict.level === 'problem') return [counted(problems.length, 'problem'), 'bad'];
+  return verdict.level === 'warning' ? ['warning', 'unsure'] : ['ok', 'ok'];
+}
+
+// Warnings have their own panel.
+function showVerdict({problems, verdict: {level, cause, step}}) {
+  const words = problems.map(problem => problem.split(':')[0]).join(', ');
+  const all = problems.length > 1 ? `\nAll problems: ${words}` : '';
+  setText(panel('problems'), level === 'problem' ? `${cause}\nNext: ${step}${all}` : '');
 }
 
 // The former key of a present member is no former member.
@@ -71,8 +78,9 @@ function showRates(answer) {
 function showNode(answer) {
   const worst = answer.members.find(member => !member.self)?.level;
   setText(panel('node'), answer.node);
-  showSummary(answer.summary, worst === 'good' ? healthOf(answer)[1] : worst ?? 'gone');
-  setText(panel('problems'), answer.problems.join('\n'));
+  // The summary speaks of peers only, so the node's own problems do not colour it.
+  showSummary(answer.summary, worst === 'good' ? (answer.verdict.level === 'ok' ? 'ok' : '') : worst ?? 'gone');
+  showVerdict(answer);
   setText(panel('warnings'), answer.warnings.join('\n'));
   showRates(answer);
   showFormer(answer.members);

@@ -1,0 +1,20 @@
+/*
+ * Steps that the node advises. A command in one must work as it is printed, so it names the node's
+ * directory and the member that it is about.
+ */
+#ifndef CMD_ANSWERS_ADVICE_H
+#define CMD_ANSWERS_ADVICE_H
+
+#include "cmd/answers/subject.h"
+
+/* Adds step, in which these marks stand for:
+ *
+ *   {dir}      " --dir" and the node's directory; nothing in a virtual world
+ *   {name}     the name of the member with this index
+ *   {member}   the same as an argument: its key, if another member has its name too
+ *   {address}  its last known address
+ *   {remove}   how to remove it, which may take another node */
+void advice_add(const struct subject *subject, const char *step, size_t index,
+                struct text *ret_text);
+
+#endif

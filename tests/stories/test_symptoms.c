@@ -1,0 +1,315 @@
+/*
+ * Faults that only a person can mend: nodes name them, and name nothing in a sound cluster.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "cmd/answers/warnings.h"
+#include "gossip/format/datagram.h"
+#include "gossip/library/host.h"
+
+enum { OFFICE, SHOP, DEPOT, HELLOS_MAX = 32 };
+
+#define DAY_MS (24 * (int64_t)STORY_HOUR_MS)
+
+static size_t index_of(struct world *world, unsigned node, unsigned other)
+{
+    const uint8_t *key = gossip_identity_key(world_identity(world, other));
+    struct gossip_peer peer;
+
+    for (size_t i = 0; gossip_peer(world_gossip(world, node), i, &peer) == GOSSIP_OK; i++)
+        if (memcmp(peer.key, key, GOSSIP_KEY_SIZE) == 0)
+            return i;
+    fail();
+    return 0;
+}
+
+static struct host_symptoms symptoms_of(struct world *world, unsigned node, unsigned other)
+{
+    return host_symptoms(world_gossip(world, node), index_of(world, node, other));
+}
+
+static enum gossip_progress progress_of(struct world *world, unsigned node, unsigned other)
+{
+    struct gossip_health health = {.size = sizeof(health)};
+
+    assert_int_equal(
+        gossip_health(world_gossip(world, node), index_of(world, node, other), &health), GOSSIP_OK);
+    return health.progress;
+}
+
+/* Each second, the office must not say that the shop runs twice, or that it is stuck. */
+static void run_without_alarm(struct world *world, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        world_run(world, STORY_SECOND_MS);
+        assert_null(symptoms_of(world, OFFICE, SHOP).cut_off_at);
+        assert_int_not_equal(progress_of(world, OFFICE, SHOP), GOSSIP_PROGRESS_STUCK);
+    }
+}
+
+static void copy_out_of_earshot_is_named(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+    unsigned copy;
+
+    world_stop(world, SHOP);
+    copy = world_clone(world, SHOP);
+    world_start(world, SHOP);
+    story_meet(world);
+    story_unlink(world, SHOP, copy);
+    world_start(world, copy);
+    world_run(world, 70 * (uint64_t)STORY_SECOND_MS);
+    for (unsigned i = 0; i < 300; i++, world_run(world, STORY_SECOND_MS)) {
+        struct gossip_address original = world_address(world, SHOP);
+
+        assert_int_equal(progress_of(world, SHOP, OFFICE), GOSSIP_PROGRESS_STUCK);
+        assert_non_null(symptoms_of(world, OFFICE, SHOP).cut_off_at);
+        assert_true(address_equal(symptoms_of(world, OFFICE, SHOP).cut_off_at, &original));
+    }
+    world_stop(world, copy);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(progress_of(world, SHOP, OFFICE), GOSSIP_PROGRESS_CAUGHT_UP);
+    run_without_alarm(world, 10);
+    story_end(story);
+}
+
+struct recording {
+    uint8_t hellos[HELLOS_MAX][GOSSIP_HELLO_SIZE];
+    size_t count;
+};
+
+static bool record_hello(void *context, unsigned from, unsigned to,
+                         const struct gossip_datagram *datagram)
+{
+    struct recording *recording = context;
+    enum datagram_kind kind;
+
+    if (from == SHOP && to == OFFICE && recording->count < HELLOS_MAX &&
+        datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
+        kind == DATAGRAM_HELLO)
+        memcpy(recording->hellos[recording->count++], datagram->data, GOSSIP_HELLO_SIZE);
+    return false;
+}
+
+/* The hellos of earlier boots come again, from the shop's address and from another. */
+static void restarts_and_replays_are_no_copy(struct story *story)
+{
+    static struct recording recording;
+    struct world *world = story_begin(story, 3);
+
+    recording.count = 0;
+    virtual_network_set_tap(world_network(world), record_hello, &recording);
+    for (unsigned i = 0; i < 20; i++) {
+        if (i % 2 == 0)
+            world_kill(world, SHOP, VIRTUAL_DAMAGE_NONE);
+        else
+            world_stop(world, SHOP);
+        world_start(world, SHOP);
+        world_run(world, 1 + i * i * story->seed % 400);
+        assert_null(symptoms_of(world, OFFICE, SHOP).cut_off_at);
+    }
+    virtual_network_set_tap(world_network(world), NULL, NULL);
+    assert_true(recording.count > 10);
+    for (unsigned i = 0; i < 200; i++) {
+        struct gossip_address from = world_address(world, i % 3 == 0 ? DEPOT : SHOP);
+
+        story_inject(world, OFFICE, &from, recording.hellos[i % recording.count],
+                     GOSSIP_HELLO_SIZE);
+        run_without_alarm(world, 1);
+    }
+    story_end(story);
+}
+
+static void closed_shop_and_slow_link_are_not_stuck(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+
+    for (unsigned night = 0; night < 4; night++) {
+        virtual_network_set_default(
+            world_network(world),
+            &(struct virtual_link){.latency_ms = 10 + night * 1000, .jitter_ms = night * 300});
+        run_without_alarm(world, 100);
+        if (night % 2 == 0)
+            world_pause(world, SHOP);
+        else
+            world_kill(world, SHOP, VIRTUAL_DAMAGE_NONE);
+        run_without_alarm(world, 20 + (unsigned)story->seed * 7 % 200);
+        if (night % 2 == 0)
+            world_resume(world, SHOP);
+        else
+            world_start(world, SHOP);
+    }
+    run_without_alarm(world, 100);
+    story_end(story);
+}
+
+static void one_way_is_told_from_dead(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+
+    virtual_network_set_link(world_network(world), OFFICE, SHOP,
+                             &(struct virtual_link){.loss_ppm = 1000000});
+    world_kill(world, DEPOT, VIRTUAL_DAMAGE_NONE);
+    world_run(world, 90 * (uint64_t)STORY_SECOND_MS);
+    for (unsigned i = 0; i < 60; i++, world_run(world, 10 * (uint64_t)STORY_SECOND_MS)) {
+        assert_non_null(symptoms_of(world, OFFICE, SHOP).greets_from);
+        assert_null(symptoms_of(world, OFFICE, DEPOT).greets_from);
+    }
+    world_kill(world, SHOP, VIRTUAL_DAMAGE_NONE);
+    world_run(world, 3 * (uint64_t)STORY_MINUTE_MS);
+    assert_null(symptoms_of(world, OFFICE, SHOP).greets_from);
+    story_end(story);
+}
+
+static struct host_clocks clocks_at(struct world *world, unsigned node)
+{
+    return host_clocks(world_gossip(world, node));
+}
+
+static void wrong_clock_is_outvoted(struct story *story)
+{
+    static const int64_t skews_ms[] = {STORY_MINUTE_MS, -STORY_MINUTE_MS, 366 * DAY_MS, -DAY_MS};
+    int64_t skew_ms = skews_ms[story->seed % 4];
+    struct world *world = story_begin(story, 3);
+
+    world_stop(world, SHOP);
+    world_set_skew(world, SHOP, skew_ms);
+    world_start(world, SHOP);
+    story_meet(world);
+    /* It is enough that one side writes. */
+    story_tells(world, story->seed / 4 % 2 == 0 ? SHOP : OFFICE, "x");
+    for (unsigned hour = 0; hour < 4; hour++) {
+        world_run(world, hour == 0 ? 20 * STORY_SECOND_MS : STORY_HOUR_MS);
+        assert_int_equal(clocks_at(world, SHOP).outvoting, 2);
+        assert_true(clocks_at(world, SHOP).ahead_ms == -skew_ms);
+        for (unsigned node = OFFICE; node <= DEPOT; node += 2) {
+            assert_int_equal(clocks_at(world, node).outvoting, 0);
+            assert_int_equal(clocks_at(world, node).agreeing, 1);
+            assert_int_equal(clocks_at(world, node).differing, 1);
+            assert_int_equal(clocks_at(world, node).peer, index_of(world, node, SHOP));
+        }
+    }
+    world_set_skew(world, SHOP, 0);
+    assert_int_equal(clocks_at(world, SHOP).differing, 0);
+    world_run(world, STORY_MINUTE_MS);
+    for (unsigned node = OFFICE; node <= DEPOT; node++)
+        assert_int_equal(clocks_at(world, node).differing, 0);
+    story_end(story);
+}
+
+static void two_nodes_cannot_tell_who_is_wrong(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+
+    world_set_skew(world, SHOP, STORY_HOUR_MS);
+    world_run(world, STORY_MINUTE_MS);
+    for (unsigned node = OFFICE; node <= SHOP; node++) {
+        assert_int_equal(clocks_at(world, node).differing, 1);
+        assert_int_equal(clocks_at(world, node).outvoting + clocks_at(world, node).agreeing, 0);
+    }
+    story_end(story);
+}
+
+/* Old events, a small difference and a slow link are no wrong clock. */
+static void right_clocks_are_left_alone(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+
+    world_stop(world, SHOP);
+    story_tells(world, OFFICE, "old");
+    world_run(world, STORY_HOUR_MS);
+    world_start(world, SHOP);
+    story_meet(world);
+    story_await(world, SHOP, OFFICE, 1);
+    world_run(world, STORY_HOUR_MS);
+    for (unsigned node = OFFICE; node <= DEPOT; node++) /* Nobody has even asked. */
+        assert_int_equal(clocks_at(world, node).agreeing + clocks_at(world, node).differing, 0);
+    virtual_network_set_link(world_network(world), OFFICE, SHOP,
+                             &(struct virtual_link){.latency_ms = 1900});
+    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+    world_set_skew(world, SHOP, 58 * (int64_t)STORY_SECOND_MS);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(clocks_at(world, SHOP).agreeing, 2);
+    for (unsigned node = OFFICE; node <= DEPOT; node++)
+        assert_int_equal(clocks_at(world, node).differing, 0);
+    story_end(story);
+}
+
+static void callers_of_another_cluster_must_persist(struct story *story)
+{
+    static struct recording recording;
+    struct world *world = story_begin(story, 2);
+    struct gossip_address from = world_address(world, SHOP);
+    struct gossip_address callers[HOST_CALLERS_MAX];
+
+    recording.count = 0;
+    virtual_network_set_tap(world_network(world), record_hello, &recording);
+    world_stop(world, SHOP);
+    world_start(world, SHOP);
+    story_meet(world);
+    virtual_network_set_tap(world_network(world), NULL, NULL);
+    recording.hellos[0][GOSSIP_HELLO_SIZE - 1] ^= 1; /* Now it fits no secret. */
+    from.port++;
+    for (unsigned i = 0; i < 12; i++, world_run(world, STORY_SECOND_MS)) {
+        story_inject(world, OFFICE, &from, recording.hellos[0], GOSSIP_HELLO_SIZE);
+        assert_int_equal(host_foreign_callers(world_gossip(world, OFFICE), callers), i >= 10);
+    }
+    assert_true(address_equal(&callers[0], &from));
+    world_run(world, 3 * (uint64_t)STORY_MINUTE_MS);
+    assert_int_equal(host_foreign_callers(world_gossip(world, OFFICE), callers), 0);
+    story_end(story);
+}
+
+static void test_low_disks(void **state)
+{
+    static const struct {
+        uint64_t size, free, limit, files; /* In MB. */
+        bool is_low;
+    } cases[] = {
+        {64, 13, 0, 50, false},       {64, 12, 0, 50, true},       {1000000, 40000, 0, 50, false},
+        {1000000, 3000, 0, 50, true}, {16000, 3300, 0, 50, false}, {16000, 3100, 0, 50, true},
+        {1000, 100, 900, 900, false}, {1000, 100, 900, 500, true}, {1000, 10, 300, 300, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+        assert_int_equal(
+            warning_is_disk_low(
+                (struct shown_volume){cases[i].size * 1000000, cases[i].free * 1000000},
+                &(struct gossip_room){.limit = cases[i].limit * 1000000,
+                                      .files = cases[i].files * 1000000}),
+            cases[i].is_low);
+}
+
+STORY_OF_DISKS(copy_out_of_earshot_is_named)
+LONG_STORY(restarts_and_replays_are_no_copy, 4)
+LONG_STORY(closed_shop_and_slow_link_are_not_stuck, 8)
+LONG_STORY(one_way_is_told_from_dead, 4)
+LONG_STORY(wrong_clock_is_outvoted, 8)
+LONG_STORY(two_nodes_cannot_tell_who_is_wrong, 2)
+LONG_STORY(right_clocks_are_left_alone, 4)
+LONG_STORY(callers_of_another_cluster_must_persist, 2)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(copy_out_of_earshot_is_named),
+        STORY_TEST(restarts_and_replays_are_no_copy),
+        STORY_TEST(closed_shop_and_slow_link_are_not_stuck),
+        STORY_TEST(one_way_is_told_from_dead),
+        STORY_TEST(wrong_clock_is_outvoted),
+        STORY_TEST(two_nodes_cannot_tell_who_is_wrong),
+        STORY_TEST(right_clocks_are_left_alone),
+        STORY_TEST(callers_of_another_cluster_must_persist),
+        cmocka_unit_test(test_low_disks),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
