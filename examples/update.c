@@ -44,8 +44,8 @@ static int await_result(struct gossip *node, uint64_t ticket)
     return result.error;
 }
 
-/* Returns how many tries it took. Only STALE is a reason to begin again: after some other errors
- * the write may have happened. */
+/* Returns how many tries it took. Only STALE is a reason to begin again at once: after some other
+ * errors the write may have happened. At a new node, the write waits for the cluster's values. */
 static int add(struct gossip *node, const char *key, const char *item)
 {
     for (int tries = 1;; tries++) {

@@ -301,12 +301,11 @@ static void tell_wait(const struct ask *ask, struct client *client,
             told_size = told_size < sizeof(told) ? told_size : sizeof(told);
             memcpy(told, wait.data, told_size);
         }
-        text_clear(&wait);
-        if (waits)
-            continue;
-        if (ask->is_conditional && lacks_values(directory))
+        if (!waits && wait.size > 0 && ask->is_conditional && lacks_values(directory))
             remark("the write waits until the node has the values that its condition needs");
-        return;
+        text_clear(&wait);
+        if (!waits)
+            return;
     }
 }
 

@@ -146,6 +146,22 @@ class SetAnswersTest(CommandFixture):
         self.assertEqual([each["body"] for each in self.server.asked[1:]],
                          [b"a\t\\N\t\tif-match=ca\n", b"b\t\\N\t\tif-match=cb\n"])
 
+    def test_undo_prints_each_old_value_that_it_gives_up(self):
+        old = [{"dot": "n1:1", "time": "", "data": "v" * 200}]
+        plan = answer(json.dumps({"key": "a", "action": "put", "old": old, "absent": True, "context": "c"}) + "\n")
+        stale = answer('{"error":"the condition does not hold"}\n', 412, 5)
+        for later, code, is_printed in (([stale, answer('{"dot":"n1:9"}\n')], OK, False), ([stale, stale], 5, True),
+                                        ([refusal(507, NO), refusal(410, NO)], NO, True),
+                                        ([refusal(507, NO), plan], NO, False)):
+            result = gossip(*self.command("undo n1:2 --yes", plan, *later))
+            self.assertEqual((result.code, b"v" * 200 in result.out), (code, is_printed), result)
+            if later[0] == stale:
+                self.assertTrue(self.server.asked[2]["body"].endswith(b"\tif-absent\n"))
+
+    def test_old_node_gets_a_condition_without_its_limit(self):
+        asked = self.asked("put --if-absent --timeout 30s k v", OK, refusal(405, USAGE), refusal(400, USAGE))
+        self.assertEqual([each.get("timeout_ms") for each in asked[1:]], ["30000", None])
+
     def test_eviction_fetches_first(self):
         asked = self.asked("evict n2", OK, answer("1\n"), answer(), answer("1\n"))
         self.assertEqual([each.get("check", each["line"]) for each in asked], ["1", "GET /v1/wait", "1", "0"])

@@ -262,6 +262,33 @@ def test_naive_counterpart_fails(kind):
     assert not all(is_right(kind, seed) for seed in range(1, 21))
 
 
+def test_a_default_waits_and_a_repeated_sale_is_booked_once():
+    async def main(machine):
+        async def command(text):
+            if text == "default":
+                return await page.set_default(machine.node, "flag", b"off")
+            if text == "sell":
+                return await page.sell(machine.node, "monday", 17, 250)
+            return db.execute("SELECT sum(cents) FROM booked").fetchone()[0]
+
+        db, machine.on_command = machine.connect("jobs.db"), command
+        await page.book_sales(machine.node, db)
+
+    with Sim(1) as sim:
+        sim.program(main)
+        sim.do("""
+            nodes 2
+            at 15s stop n2
+            put n1 "flag" "on"
+            run n1 "sell"
+            at +1s start n2
+            run n2 "default"
+            at +15s run n2 "sell"
+            at +15s expect values * "flag" "on"
+            expect output * "sum" "250" within 60s
+            """)
+
+
 def test_a_record_that_is_made_again_keeps_its_new_fields():
     async def main(machine):
         async def command(text):

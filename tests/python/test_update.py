@@ -2,12 +2,14 @@
 
 import asyncio
 import contextlib
+import random
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import gossip_node
 import gossip_node.aio
 import pytest
-from support import PATIENCE, QUICK, Awaited, gossip, program, until
+from support import OWN_ADDRESS, PATIENCE, QUICK, Awaited, gossip, program, until
 
 plain = pytest.mark.parametrize("place", ["node", "connect"], indirect=True)
 
@@ -142,8 +144,34 @@ def test_two_calls_with_one_once_key(node):
     assert node.update("k", overtaken, once="same") == b"1" and len(node.history("k")) == 1
 
 
-def test_a_new_node_that_is_cut_off(place, caplog):
-    with gossip_node.Node(place.folder / "n1", name="n1", founds=True, **QUICK) as first:
+@pytest.mark.parametrize("place", ["connect"], indirect=True)
+def test_additions_count_once_through_kills(place, node):
+    """The node dies just before a write is sent, or a moment later, when it may have saved it."""
+    lots, kills = random.Random(1), []
+
+    def add(old):
+        if number % 50 == 0 and len(kills) == number // 50:
+            kills.append(threading.Timer(lots.random() * 0.003, place.services["n1"].kill))
+            kills[-1].start()
+        return add_one(old)
+
+    for number in range(1000):
+        while True:
+            try:
+                node.update("k", add, once=f"visit-{number}")
+                if number % 50 == 49:  # So that each kill is over before the next.
+                    kills[-1].join()
+                    node.token()
+                break
+            except gossip_node.Away:
+                place.services["n1"].wait()
+                place.serve("n1")
+    assert len(kills) == 20 and node.get("k").all == [b"1000"]
+
+
+def test_a_new_node_that_is_cut_off(place, caplog, monkeypatch):
+    monkeypatch.setattr(gossip_node._update, "ANSWER_S", PATIENCE)
+    with gossip_node.Node(place.folder / "n1", name="n1", founds=True, **QUICK | {"listen": OWN_ADDRESS}) as first:
         first.put("k", b"400")
         gossip("join", first.invite(), "--dir", place.folder / "n2", "--name", "n2")
         address = first.status()["address"]
