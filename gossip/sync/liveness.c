@@ -37,7 +37,63 @@ enum {
     GOODBYE_DELAY_MAX_MS = 500,
     /* With options.probe_ms, an answer may take at least this part of that time. */
     PATIENCE_OF_PROBE = 4,
+    /* A delay has passed if an answer comes this many times sooner than we expected. */
+    SOONER = 4,
+    NOTABLE_DELAY_MS = 100, /* A shorter one is not worth an exchange. */
+    FEW_ANSWERS = 16,       /* So few may all have come in one busy time. */
+    /* Before we measure a slow peer again, we wait this long for each answer that it has given. */
+    PERIODS_OF_ANSWER = 2,
 };
+
+static bool is_slower(uint64_t rtt_ms, uint64_t other_ms)
+{
+    return rtt_ms > 2 * other_ms + NOTABLE_DELAY_MS;
+}
+
+/* Whether a peer that has answered slowly may be quick by now. The pause grows with each answer, so
+ * that a peer on a bad line is asked ever more rarely. */
+static bool may_be_quicker(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->answers == 0)
+        return false; /* Its first exchange waits for a crowd to meet (round.c). */
+    if (peer->answers >= FEW_ANSWERS && !is_slower(peer->rtt_ms, peer->near_ms))
+        return false; /* Its path is long. */
+    return (node->now_ms - peer->asked_ms) / node->options.period_ms >=
+           PERIODS_OF_ANSWER * peer->answers;
+}
+
+/* Asks one peer that has been much slower than quick_ms. Its answer leads to the next one. */
+static void measure_another(struct gossip_node *node, uint64_t quick_ms)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer =
+            node->peers.items[peers_met_from(&node->peers, node->turns.next_peer, i)];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
+            continue;
+        if (is_slower(peer->rtt_ms, quick_ms) && may_be_quicker(node, peer) &&
+            !presence_leaves_to_gateway(node, peer)) {
+            peer_want_exchange(&node->peers, peer);
+            return;
+        }
+    }
+}
+
+/* A node waits about eight round trips before it reports a death. In a large idle cluster most
+ * pairs rarely talk, so they would keep the round trips of a busy time, such as the start, for
+ * hours. A node with options.probe_ms is to notice deaths soon, so it measures them again. */
+static void forget_delays(struct gossip_node *node, struct peer *peer)
+{
+    uint64_t rtt_ms = most(node->now_ms - peer->asked_ms, peer->near_ms);
+
+    if (node->options.probe_ms == 0 || peer->presence.unanswered > 0)
+        return; /* After a miss, the answer may be to an earlier question. */
+    if (SOONER * rtt_ms < peer->rtt_ms)
+        peer->rtt_ms = 2 * rtt_ms;
+    /* While a crowd meets, more exchanges would only add to the delays. */
+    if (node->now_ms >= node->greeter.crowded_ms + node->options.period_ms)
+        measure_another(node, rtt_ms);
+}
 
 /* A peer that answers after some misses shows that the network loses datagrams, so we raise the
  * doubt and allow more misses. Dead or cut-off peers never answer, and so do not slow down
@@ -46,6 +102,7 @@ void liveness_note_answer(struct gossip_node *node, struct peer *peer)
 {
     struct hearing *hearing = &node->peers.hearing;
 
+    forget_delays(node, peer);
     hearing->doubt -= hearing->doubt > 0;
     hearing->doubt = (unsigned)most(
         hearing->doubt,

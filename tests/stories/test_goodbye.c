@@ -15,7 +15,12 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/library/handle.h"
 
-enum { NODES = 10, GONE = 3, GOODBYE_SIZE = GOSSIP_BOX_HEADER_SIZE + 1 + GOSSIP_BOX_TAG_SIZE };
+enum {
+    NODES = 10,
+    CROWD = 40,
+    GONE = 3,
+    GOODBYE_SIZE = GOSSIP_BOX_HEADER_SIZE + 1 + GOSSIP_BOX_TAG_SIZE,
+};
 
 static unsigned told_silent; /* Notices, of all nodes about all. */
 
@@ -239,19 +244,30 @@ static bool count_goodbyes(void *context, unsigned from, unsigned to,
     return false;
 }
 
+static bool second_knows_its_end(struct world *world)
+{
+    return world_gossip(world, 1)->node->standing.end != NULL;
+}
+
+/* The node stops as soon as it knows. Later its peers would have fallen silent, and get no goodbye
+ * in any case. */
 static void none_follows_an_eviction(struct story *story)
 {
     struct world *world = begin(story, 3, "");
-    unsigned evicted = 1;
+    unsigned counted = 1;
 
-    assert_true(world_evict_by(world, evicted, 0));
-    world_run(world, STORY_MINUTE_MS);
-    assert_non_null(world_gossip(world, evicted)->node->standing.end);
     held_back = (struct held_back){0};
-    world_set_tap(world, count_goodbyes, &evicted);
-    world_stop(world, evicted);
+    world_set_tap(world, count_goodbyes, &counted);
+    assert_true(world_evict_by(world, 1, 0));
+    assert_true(world_run_until(world, second_knows_its_end, STORY_SECOND_MS));
+    world_stop(world, 1);
     world_run(world, STORY_SECOND_MS);
     assert_int_equal(held_back.goodbyes, 0);
+
+    /* A member says it, and only to the other member. */
+    counted = 2;
+    world_stop(world, 2);
+    assert_int_equal(held_back.goodbyes, 1);
     world_set_tap(world, NULL, NULL);
     story_end(story);
 }
@@ -321,6 +337,48 @@ static void probes_find_a_death(struct story *story)
     }
 }
 
+/* A crowd that starts together keeps its machines busy, so the first answers are slow. Most pairs
+ * of an idle cluster then do not talk again for a long time. */
+static struct world *begin_slowly(struct story *story)
+{
+    struct world *world =
+        story_begin_with(story, CROWD, &(struct world_options){.stopped = true, .unchecked = true});
+
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = 100, .jitter_ms = 1200});
+    for (unsigned i = 0; i < CROWD; i++) {
+        world_configure(world, i,
+                        i == 0 ? "probe-period = 2s\n" : "probe-period = 2s\njoin = n1\n");
+        world_start(world, i);
+        world_run(world, 10);
+    }
+    world_run(world, 10 * STORY_SECOND_MS);
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = 2, .jitter_ms = 8});
+    world_run(world, 10 * STORY_SECOND_MS);
+    return world;
+}
+
+/* The steps of `scripts/bench crowd`, in which Serf needs 6 to 10 s, and 274 bytes a second or
+ * more. */
+static void a_slow_start_is_forgotten(struct story *story)
+{
+    struct world *world = begin_slowly(story);
+    uint64_t bytes;
+
+    story_tells(world, 0, "news");
+    world_run(world, 20 * STORY_SECOND_MS);
+    bytes = count_bytes(world);
+    world_run(world, 10 * STORY_SECOND_MS);
+    bytes = (count_bytes(world) - bytes) / 10 / CROWD;
+    told_silent = 0;
+    world_set_narrator(world, narrate, NULL);
+    world_kill(world, GONE, VIRTUAL_DAMAGE_NONE);
+    assert_true(world_run_until(world, all_are_told, 6 * STORY_SECOND_MS));
+    assert_in_range(bytes, 1, 273);
+    story_end(story);
+}
+
 static void loss_raises_no_alarm(struct story *story)
 {
     struct world *world = begin(story, NODES, "probe-period = 2s\n");
@@ -330,6 +388,27 @@ static void loss_raises_no_alarm(struct story *story)
         &(struct virtual_link){.latency_ms = 2, .jitter_ms = 8, .loss_ppm = 100000});
     world_run(world, STORY_HOUR_MS);
     assert_int_equal(told_silent, 0);
+    story_end(story);
+}
+
+/* Quick peers must not make a node impatient with one whose round trips are long and vary. */
+static void a_slow_peer_raises_no_alarm(struct story *story)
+{
+    static const struct virtual_link slow = {
+        .latency_ms = 150, .jitter_ms = 600, .loss_ppm = 100000};
+    struct world *world = begin(story, NODES, "probe-period = 2s\n");
+    uint64_t bytes;
+
+    for (unsigned i = 1; i < NODES; i++) {
+        assert_true(virtual_network_set_link(world_network(world), 0, i, &slow));
+        assert_true(virtual_network_set_link(world_network(world), i, 0, &slow));
+    }
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
+    told_silent = 0; /* The nodes have learnt of the new line by now. */
+    bytes = count_bytes(world);
+    world_run(world, STORY_HOUR_MS);
+    assert_int_equal(told_silent, 0);
+    assert_in_range((count_bytes(world) - bytes) / 3600 / NODES, 1, 260);
     story_end(story);
 }
 
@@ -350,9 +429,11 @@ STORY_OVER(none_follows_a_failure, WORLD_SQLITE, 4)
 STORY_OVER(none_follows_an_eviction, WORLD_MEMORY, 4)
 STORY_OVER(a_yielding_copy_says_none, WORLD_SQLITE, 4)
 STORY_OVER(probes_find_a_death, WORLD_MEMORY, getenv("GOSSIP_TEST_TABLE") ? STORY_SEEDS : 3)
+STORY_OVER(a_slow_start_is_forgotten, WORLD_MEMORY, 2)
+STORY_OVER(a_slow_peer_raises_no_alarm, WORLD_MEMORY, 1)
 STORY_OVER(loss_raises_no_alarm, WORLD_MEMORY, 2)
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(all_know_of_a_stop),
@@ -365,8 +446,12 @@ int main(void)
         STORY_TEST(none_follows_an_eviction),
         STORY_TEST(a_yielding_copy_says_none),
         STORY_TEST(probes_find_a_death),
+        STORY_TEST(a_slow_start_is_forgotten),
+        STORY_TEST(a_slow_peer_raises_no_alarm),
         STORY_TEST(loss_raises_no_alarm),
     };
 
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]); /* One story: its name, with * and ?. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
