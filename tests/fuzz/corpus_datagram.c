@@ -215,6 +215,22 @@ static void write_rare_messages(const char *directory)
     write_program(directory, "time", program, size);
 }
 
+static void write_beacons(const char *directory)
+{
+    /* clang-format off */
+    static const uint8_t beacons[] = {
+        BEACON, 2, 2, 1, 0, 0, 0, 0,  /* Of a member that the node has not met, */
+        BEACON, 0, 0, 2, 0, 0, 0, 0,  /* of one that it hears, */
+        BEACON, 3, 2, 3, 0, 0, 0, 0,  /* and its own. */
+        BEACON, 2, 2, 4, 0, 40, 1, 0, /* A flipped bit, */
+        BEACON, 2, 3, 5, 0, 0, 0, 0,  /* port 0, */
+        BEACON, 2, 2, 6, 0, 0, 0, 1,  /* and a byte too few. */
+    };
+    /* clang-format on */
+
+    write_program(directory, "beacons", beacons, sizeof(beacons));
+}
+
 static void write_with_partner(const char *directory)
 {
     /* clang-format off */
@@ -286,6 +302,7 @@ int main(int argc, char **argv)
     write_by_hand(recorder.directory);
     write_trees(recorder.directory);
     write_rare_messages(recorder.directory);
+    write_beacons(recorder.directory);
     write_with_partner(recorder.directory);
     return 0;
 }

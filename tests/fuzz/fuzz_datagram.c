@@ -1,9 +1,9 @@
 /*
  * The whole path of a datagram, for libFuzzer. The input is a small program: datagrams as they are,
  * messages that a member puts into its box, events that it seals, claims, pulls, records that it
- * signs, time, publications, restarts, and talk with a real node whose boxes it alters. After each
- * operation what the node does is checked against what it may do; at the end a node made anew of
- * its store must show the same, and all in the store must fit.
+ * signs, beacons, time, publications, restarts, and talk with a real node whose boxes it alters.
+ * After each operation what the node does is checked against what it may do; at the end a node made
+ * anew of its store must show the same, and all in the store must fit.
  *
  * Cryptography is a stand-in: quick, the same at every run, and as hard to forge by mutation.
  */
@@ -21,6 +21,7 @@
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/sync/audit.h"
+#include "gossip/sync/beacons.h"
 #include "gossip/sync/gap.h"
 #include "gossip/values/key_index.h"
 #include "tests/fuzz/partner.h"
@@ -942,6 +943,35 @@ static void run_record(struct world *world)
         fuzz_datagram_reached.records[bytes[0]] = true;
 }
 
+/* Beacons have a port of their own, so they do not pass deliver(). */
+static void run_beacon(struct world *world)
+{
+    static const uint16_t ports[] = {1, 2, ELSEWHERE, 0};
+    size_t who = (size_t)read_fixed(&world->program, 1) % (MEMBERS + 2);
+    const struct gossip_identity *sender = who > MEMBERS ? own : identities[who];
+    const struct keyring *keyring = &world->node->keyring;
+    struct beacon beacon = {.address = address_of(ports[read_fixed(&world->program, 1) % 4])};
+    struct gossip_datagram datagram = {.address = beacon.address};
+    uint8_t data[BEACON_SIZE];
+    uint8_t *copy;
+    int result;
+
+    beacon.nonce[0] = (uint8_t)read_fixed(&world->program, 1);
+    memcpy(beacon.sender, sender->node, GOSSIP_ID_SIZE);
+    beacon_write(&stand_in, keyring_find(keyring, &own->renewal)->secret, &beacon, data);
+    datagram.size = apply(read_change(world), data, sizeof(data), 0);
+    copy = malloc(datagram.size); /* So that a read past its end is found. */
+    assert(copy != NULL);
+    datagram.data = memcpy(copy, data, datagram.size);
+    result = beacons_receive(world->node, &datagram, world->now_ms);
+    assert(result == 0 || (result == 1 && sender != own && datagram.size == BEACON_SIZE));
+    fuzz_datagram_reached.has_answered_beacon |= result == 1;
+    result = beacons_receive(world->node, &datagram, world->now_ms);
+    assert(result == 0); /* A replay draws nothing. */
+    free(copy);
+    pass(world, 0);
+}
+
 static void restart(struct world *world)
 {
     gossip_node_destroy(world->node);
@@ -999,6 +1029,9 @@ static void run(struct world *world)
         break;
     case RECORD:
         run_record(world);
+        break;
+    case BEACON:
+        run_beacon(world);
         break;
     case OPERATIONS:
         break;

@@ -24,6 +24,7 @@ enum operation {
     DEED,   /* Of the partner (1). */
     ALTER,  /* A later box of the partner: kind (1), how many pass first (1), and a change. */
     RECORD, /* From a member (1): type (1), signer (1), subject (1), and a change; then signed. */
+    BEACON, /* Of a member (1), or of the node itself: from (1), nonce (1), and a change. */
     OPERATIONS,
 };
 
@@ -37,6 +38,7 @@ struct reached {
     bool records[RECORD_TYPES];
     bool pages[QUERY_LIST_HASH + 1]; /* Answers, by their query. */
     bool has_taken_floor;
+    bool has_answered_beacon;
 };
 extern struct reached fuzz_datagram_reached;
 

@@ -56,6 +56,7 @@ static void test_every_kind_has_a_seed(void **state)
                      0);
     assert_true(reached->pages[QUERY_LIST_HASH]);
     assert_true(reached->has_taken_floor);
+    assert_true(reached->has_answered_beacon);
 }
 
 int main(void)
