@@ -147,8 +147,7 @@ static const char *obstacle(enum gossip_kept kept)
     case GOSSIP_KEPT_UNREAD:
         return "a reader still needs the oldest event; let it read on, or end it";
     case GOSSIP_KEPT_MEMBER:
-        return "a member may still need the oldest event; if it will not return, run `gossip "
-               "remove`";
+        return "a member may still need the oldest event; if it will not return, remove it";
     case GOSSIP_KEPT_ONLY_COPY:
         return "no other member is known to have the oldest event; look at `gossip peers`";
     case GOSSIP_KEPT_BUSY:
@@ -278,7 +277,7 @@ void plain_retention(const struct subject *subject, struct text *ret_text)
         else if (obstacle(pruning->kept))
             text_print(ret_text, ", and more: %s", obstacle(pruning->kept));
     } else {
-        text_add(ret_text, "only by `gossip prune`: the node runs without --keep");
+        text_add(ret_text, "only on request: the node runs without --keep");
     }
     text_add(ret_text, "\n");
     add_reader(subject, pruning, ret_text);

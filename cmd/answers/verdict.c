@@ -25,13 +25,16 @@ static void say(const struct subject *subject, size_t index, const char *cause, 
 static void explain_read_only(const struct subject *subject, struct verdict *verdict)
 {
     struct shown_full full = subject_full(subject);
+    const char *step = full.remedy;
 
-    say(subject, SIZE_MAX, full.cause,
-        strcmp(full.remedy, FULL_DISK_REMEDY) != 0
-            ? full.remedy
-            : "free some space on the node's volume, or remove old events with `gossip prune "
-              "--older-than 30d{dir}`; the node then goes on by itself",
-        verdict);
+    if (strcmp(step, FULL_DISK_REMEDY) == 0)
+        step =
+            warning_is_store_small(subject)
+                ? "free some space on the node's volume, which other files fill; the node then "
+                  "goes on by itself"
+                : "free some space on the node's volume, or remove old events with `gossip prune "
+                  "--older-than 30d{dir}`; the node then goes on by itself";
+    say(subject, SIZE_MAX, full.cause, step, verdict);
     text_add(&verdict->cause, ", so the node takes no writes");
 }
 

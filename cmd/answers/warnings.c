@@ -35,6 +35,15 @@ bool warning_is_disk_low(struct shown_volume volume, const struct gossip_room *r
     return volume.free < low;
 }
 
+bool warning_is_store_small(const struct subject *subject)
+{
+    struct shown_volume volume;
+    struct gossip_room room;
+
+    return subject_volume(subject, &volume) && subject_room(subject, &room) &&
+           room.files < volume.size / 10;
+}
+
 static const char *explain_disk(const struct subject *subject, struct text *cause)
 {
     struct shown_volume volume;
@@ -46,7 +55,7 @@ static const char *explain_disk(const struct subject *subject, struct text *caus
     text_print(cause, "the disk runs low: only %s of %s are free, and the store takes %s",
                units_write_size(volume.free).text, units_write_size(volume.size).text,
                units_write_size(room.files).text);
-    if (room.files < volume.size / 10)
+    if (warning_is_store_small(subject))
         return "free some space on the node's volume, which other files fill";
     return room.limit > 0
                ? "free some space on the node's volume, or restart with a lower --store-max"
@@ -232,6 +241,9 @@ size_t warnings_add_lines(const struct subject *subject, size_t label_width, str
         add_warning(subject, label_width, &cause, &step, ret_text);
         of_node++;
     }
+    /* Nobody talks to a node that is out, so it cannot judge the others. */
+    if (subject_is_out(subject, gossip_identity_key(subject->identity)))
+        return of_node;
     for (size_t index = gossip_member_count(subject->gossip); index-- > 0;) {
         struct gossip_health health;
 

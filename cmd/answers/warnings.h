@@ -31,6 +31,9 @@ bool warning_holds(const struct subject *subject, enum warning_kind kind);
 /* Whether a volume is short of room for a store, whose limit is 0 if it has none. */
 bool warning_is_disk_low(struct shown_volume volume, const struct gossip_room *room);
 
+/* Whether the store takes so little of its volume that pruning would hardly help. */
+bool warning_is_store_small(const struct subject *subject);
+
 /* For a member: adds the whole sentence, "shop is stuck: it lacks ...", and the step. */
 void warning_tell_member(const struct subject *subject, size_t index,
                          const struct gossip_health *health, struct text *ret_cause,

@@ -3,9 +3,9 @@
 #include "gossip/base/least.h"
 
 enum {
-    /* A dead peer misses at most 16 exchanges before it is silent, so it never gets this far. */
     UNANSWERED_PERIODS = 30,
     UNANSWERED_LEAST_MS = 30000,
+    UNANSWERED_TRIES = 10, /* On a slow link so many take longer than that. */
     /* The boots A B A B follow each other three times. */
     TURNS_OF_TWO = 3,
     /* Several challenges fit into this time, since some are lost. */
@@ -18,8 +18,8 @@ enum {
 
 static uint64_t unanswered_limit_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    return most(UNANSWERED_LEAST_MS,
-                UNANSWERED_PERIODS * most(node->options.period_ms, peer_patience(peer)));
+    return most(most(UNANSWERED_LEAST_MS, node_periods(node, UNANSWERED_PERIODS)),
+                UNANSWERED_TRIES * peer_patience(peer));
 }
 
 /* Whether we still ask. After a longer pause the peer was away, or this node has slept. */
@@ -33,7 +33,9 @@ void symptoms_note_exchange(const struct gossip_node *node, struct peer *peer, b
 {
     struct symptoms *symptoms = &peer->rings->symptoms;
 
-    if (is_busy || !is_asking(node, peer))
+    /* After each welcome we push to a peer again, also if it drops all our boxes. Unlike a peer on
+     * a busy line, that one falls silent in between. */
+    if ((is_busy && peer->presence.silent_ms <= symptoms->first_asked_ms) || !is_asking(node, peer))
         symptoms->first_asked_ms = node->now_ms;
     symptoms->is_asked = true;
 }
@@ -46,12 +48,18 @@ void symptoms_note_answer(const struct gossip_node *node, struct peer *peer, boo
         symptoms_note_process(node, peer, peer->boot_id, &peer->address, peer->asked_ms);
 }
 
+/* On a slow link a dead peer can seem alive for that long too. But nothing is heard of that one. */
 uint64_t symptoms_unanswered_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    if (peer->rings == NULL || !is_asking(node, peer) ||
-        peer->asked_ms - peer->rings->symptoms.first_asked_ms < unanswered_limit_ms(node, peer))
+    uint64_t limit_ms = unanswered_limit_ms(node, peer);
+    uint64_t first_ms;
+
+    if (peer->rings == NULL || !is_asking(node, peer))
         return 0;
-    return node->now_ms - peer->rings->symptoms.first_asked_ms;
+    first_ms = peer->rings->symptoms.first_asked_ms;
+    if (node->now_ms - first_ms < limit_ms || peer->presence.heard_ms < first_ms + limit_ms / 2)
+        return 0;
+    return node->now_ms - first_ms;
 }
 
 static bool is_process(const struct answerer *answerer, uint64_t boot_id)

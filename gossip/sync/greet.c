@@ -29,6 +29,7 @@
 enum {
     /* How long we wait for a late welcome from an address that we only heard of. */
     WELCOME_PERIODS = 10,
+    CHALLENGED_PERIODS = 30,
     TOKEN_FRESH_MS = GOSSIP_TOKEN_SLOT_MS,
     SECOND_MS = 1000,
     ADVERTISE_TIMES = 4, /* In case messages are lost. */
@@ -398,6 +399,21 @@ int greet_challenge(struct gossip_node *node, const struct keyring_entry *entry,
 {
     return send_greeting(node, entry, &(struct wire_hello){.nonce = challenge->nonce}, NULL,
                          &challenge->address);
+}
+
+/* Late boxes are common after a restart, so only a hello begins the challenges. But hellos are rare
+ * on a lossy link, and so the boxes keep them going. */
+int greet_past_boot(struct gossip_node *node, struct peer *peer,
+                    const struct gossip_address *address, uint64_t boot_id)
+{
+    const struct challenge *last = &peer->rings->challenge;
+
+    if (!address_equal(&last->address, address) ||
+        node->now_ms - last->sent_ms >
+            most(GOSSIP_HELLO_MAX_MS, node_periods(node, CHALLENGED_PERIODS)))
+        return GOSSIP_OK;
+    return clone_challenge(node, peer, authentication_choose(node, 0), address,
+                           &(struct wire_hello){.boot_id = boot_id});
 }
 
 /* A peer is alive at one address, and a hello with another boot comes from elsewhere: two processes

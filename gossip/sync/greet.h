@@ -21,6 +21,10 @@ int greet_answer_clone(struct gossip_node *node, const struct gossip_address *ad
 int greet_challenge(struct gossip_node *node, const struct keyring_entry *entry,
                     const struct challenge *challenge);
 
+/* A box of a boot of peer that seems to have ended has come from address. NOMEM. */
+int greet_past_boot(struct gossip_node *node, struct peer *peer,
+                    const struct gossip_address *address, uint64_t boot_id);
+
 /* A box of a peer opens, but its boot or address is not proven yet. Sends our hello to the
  * address. */
 int greet_unproven(struct gossip_node *node, uint32_t peer, const struct gossip_address *address);

@@ -65,6 +65,8 @@ static void copy_out_of_earshot_is_named(struct story *story)
     story_meet(world);
     story_unlink(world, SHOP, copy);
     world_start(world, copy);
+    world_run(world, 3 * (uint64_t)STORY_SECOND_MS);
+    assert_true(world_publish(world, SHOP, "x", 1)); /* It pushes that after each welcome. */
     world_run(world, 70 * (uint64_t)STORY_SECOND_MS);
     for (unsigned i = 0; i < 300; i++, world_run(world, STORY_SECOND_MS)) {
         struct gossip_address original = world_address(world, SHOP);
@@ -76,6 +78,7 @@ static void copy_out_of_earshot_is_named(struct story *story)
     world_stop(world, copy);
     world_run(world, STORY_MINUTE_MS);
     assert_int_equal(progress_of(world, SHOP, OFFICE), GOSSIP_PROGRESS_CAUGHT_UP);
+    story_await(world, OFFICE, SHOP, 1);
     run_without_alarm(world, 10);
     story_end(story);
 }
