@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/args/defaults.h"
+#include "cmd/args/service.h"
 #include "store/base/explanation.h"
 #include "cmd/base/text.h"
 #include "gossip/base/hex.h"
@@ -239,6 +240,8 @@ static void choose_directory(struct command_line *line)
     if (getenv("GOSSIP_DIR")) {
         command_line_refuse(line,
                             "GOSSIP_DIR is empty; name the node's directory there or with --dir D");
+    } else if (service_takes_over(line, path)) {
+        return;
     } else if (!path) {
         command_line_refuse(
             line,

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/args/service.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
@@ -129,6 +130,10 @@ static enum exit_code back_up(const char *directory, const char *file, struct te
 
     if (code == EXIT_OK)
         code = back_up_running(directory, ret_path->data);
+    if ((code == EXIT_PERMISSION || code == EXIT_INPUT_OUTPUT || code == EXIT_CONFIGURATION) &&
+        service_name(directory))
+        complain("backup: a service can write only to its directory and to " SERVICE_BACKUPS
+                 "; name a file there, or name - and redirect the output");
     return code == EXIT_NO_NODE ? back_up_stopped(directory, ret_path->data) : code;
 }
 

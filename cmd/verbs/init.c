@@ -102,6 +102,11 @@ static enum exit_code tell(const struct new_node *node, bool json)
                    node->cluster ? "the new" : "the");
         text_add_hex(&text, gossip_identity_cluster(node->identity), 8);
         text_add(&text, "\n");
+        if (node->guest && node->guest->name == node->guest->numbered)
+            text_print(&text,
+                       "a member is called %s already; if this machine replaces that one, remove "
+                       "it at the inviter\n",
+                       default_name());
         if (node->cluster)
             text_print(&text,
                        "%s admits other nodes: keep it secret, and keep a copy off this machine\n",

@@ -37,6 +37,7 @@ scripts = {
   'cli_undo': {'timeout': 600},
   'cli_updates': {},
   'cli_values': {'quick': true},
+  'cli_verdict': {},
   'cli_watch': {'timeout': 600},
   'cli_watch_command': {'quick': true},
   'exports': {},

@@ -47,11 +47,14 @@ static void answer_unsaved(struct api_response *response)
     api_answer_error(response, 500, EXIT_INPUT_OUTPUT, message, "look at the disk, and try again");
 }
 
-static void answer_unable(struct api_response *response, int error)
+static void answer_unable(const struct subject *subject, struct api_response *response, int error)
 {
     if (error == GOSSIP_ERR_PERMISSION)
         api_answer_error(response, 403, EXIT_PERMISSION,
-                         "this node may not admit others, or not with rights",
+                         subject_holds_cluster_key(subject)
+                             ? "this node may not admit others, or not with rights"
+                             : "cluster.key is missing from its directory, so this node may not "
+                               "admit others, or not with rights",
                          "name the cluster's key with --cluster, or invite at a node that has "
                          "cluster.key in its directory, for its owner alone; without --rights, the "
                          "right to admit is enough");
@@ -355,7 +358,7 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     if (error >= 0)
         error = time->ops->random(time, invitation.secret, sizeof(invitation.secret));
     if (error < 0) {
-        answer_unable(response, error);
+        answer_unable(subject, response, error);
         return;
     }
     invite_id(invitation.secret, invitation.id);

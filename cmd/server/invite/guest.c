@@ -177,8 +177,9 @@ static bool hear(struct visit *visit, uint64_t end_ms, enum invite_outcome *ret_
 
 enum { TRY_NEXT_NAME = -1000, NUMBER_MAX = 99 };
 
-static int complain_of_refusal(const struct guest *guest, enum invite_outcome outcome)
+static int complain_of_refusal(const struct visit *visit, enum invite_outcome outcome)
 {
+    const struct guest *guest = visit->guest;
     static const char *const reasons[INVITE_OUTCOMES] = {
         [INVITE_USED_UP] = "the invitation is used up; ask for a new one",
         [INVITE_LATE] = "the invitation's time is over; ask for a new one",
@@ -196,7 +197,13 @@ static int complain_of_refusal(const struct guest *guest, enum invite_outcome ou
 
     if (outcome == INVITE_NAME_TAKEN && guest->may_rename)
         return TRY_NEXT_NAME;
-    complain("%s: %s refuses %s: %s", guest->verb, guest->answered, guest->name, reasons[outcome]);
+    /* The inviter gives the same answer if it has admitted our key under another name. */
+    complain("%s: %s refuses %s: %s", guest->verb, guest->answered, guest->name,
+             outcome == INVITE_NAME_TAKEN && !visit->is_key_unused
+                 ? "a member has this name, or an earlier try in this directory was admitted under "
+                   "another name; `gossip members` at the inviter shows that name, so repeat the "
+                   "command with it"
+                 : reasons[outcome]);
     return outcome <= INVITE_REVOKED ? GOSSIP_ERR_PERMISSION : GOSSIP_ERR_EXISTS;
 }
 
@@ -217,7 +224,7 @@ static int ask_again_and_again(struct visit *visit)
         if (visit->count > 0)
             visit->transport->ops->send(visit->transport, visit->datagrams, visit->count);
         if (hear(visit, now + pause_ms < end_ms ? now + pause_ms : end_ms, &outcome))
-            return outcome == INVITE_ADMITTED ? GOSSIP_OK : complain_of_refusal(guest, outcome);
+            return outcome == INVITE_ADMITTED ? GOSSIP_OK : complain_of_refusal(visit, outcome);
         if (!visit->has_asked_names)
             error = look_up(visit, true);
         if (error < 0)

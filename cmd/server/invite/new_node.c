@@ -12,6 +12,19 @@
 #include "gossip/base/crypto.h"
 #include "gossip/library/host.h"
 
+static bool is_of_other_cluster(const struct new_node *node)
+{
+    struct gossip_identity *identity;
+    bool is_other;
+
+    if (!node->guest || directory_identity(&node->directory, &identity) < 0)
+        return false;
+    is_other = memcmp(node->guest->line.cluster, gossip_identity_cluster(identity),
+                      sizeof(node->guest->line.cluster)) != 0;
+    gossip_identity_destroy(identity);
+    return is_other;
+}
+
 /* Fails if the directory has a node or parts of one. */
 static int check_empty(const struct new_node *node)
 {
@@ -35,6 +48,11 @@ static int check_empty(const struct new_node *node)
         complain("%s: `gossip join` has not come to its end in %s; %srepeat it with the same "
                  "invitation, or else remove the directory",
                  verb, directory->path, has[1] ? "move " DIRECTORY_STORE "* away and " : "");
+    else if (has[0] && has[1] && is_of_other_cluster(node))
+        complain("%s: there is a node in %s already, but of another cluster than the invitation, "
+                 "since each `init` makes a new one; if you have not used that node, stop it, "
+                 "remove the directory and join again, else name another directory",
+                 verb, directory->path);
     else if (has[0] && has[1])
         complain("%s: there is a node in %s already, which was left as it is; start it with "
                  "`gossip node --dir %s`, or name another directory%s",
