@@ -23,15 +23,17 @@ NAMESPACES = ["unshare", "--map-root-user", "--net"]
 
 
 class Machine:
-    def __init__(self, name, undo):
+    def __init__(self, name, undo, enter=None):
+        """enter is the command that leads into a machine that exists."""
         home = undo.enter_context(tempfile.TemporaryDirectory())
         variables = {key: value for key, value in os.environ.items() if key not in ("GOSSIP_DIR", "XDG_DATA_HOME")}
         variables.update(HOME=home, PATH=f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}")
         self.shell = undo.enter_context(subprocess.Popen(
-            ["unshare", "--net", "--uts", "bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            [*(enter or ["unshare", "--net", "--uts"]), "bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, cwd=home, env=variables, start_new_session=True))
         undo.callback(os.killpg, self.shell.pid, signal.SIGKILL)
-        self.type(f"hostname {name} && ip link set lo up")
+        if not enter:
+            self.type(f"hostname {name} && ip link set lo up")
 
     def type(self, command):
         print(f"{command}\nprintf '\\nended with %d\\n' $?", file=self.shell.stdin, flush=True)
@@ -42,11 +44,15 @@ class Machine:
         return lines
 
 
-def follow(page, undo):
+def connect(undo):
     machines = {name: Machine(name, undo) for name in ("office", "shop")}
     machines["office"].type(f"ip link add eth0 type veth peer name eth0 netns {machines['shop'].shell.pid}")
     for number, machine in enumerate(machines.values(), 1):
         machine.type(f"ip address add 192.0.2.{number}/24 dev eth0 && ip link set eth0 up")
+    return machines
+
+
+def follow(page, machines):
     invitation, checked = "", 0
     for _, _, block in readme.fenced_blocks(Path(page).read_text(encoding="utf-8")):
         place = readme.ON_MACHINE.match(block[0])
@@ -56,7 +62,7 @@ def follow(page, undo):
             if shown := command.partition("# Prints: ")[2]:
                 assert readme.matches(["…", shown, "…"], lines), (command, lines)
                 checked += 1
-    assert checked > 0, page + " shows nothing on two machines"
+    assert checked > 0, f"{page} shows nothing on two machines"
 
 
 def main():
@@ -67,7 +73,7 @@ def main():
         os.execvpe("unshare", [*NAMESPACES, sys.executable, *sys.argv], {**os.environ, "GOSSIP_TEST_INSIDE": "1"})
     for page in sys.argv[2:]:
         with contextlib.ExitStack() as undo:
-            follow(page, undo)
+            follow(page, connect(undo))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""Types the README and then the beginning of service.md, and reboots the office under a real systemd.
+
+usage: service.py GOSSIP ROOT
+
+systemd-nspawn boots the office from this machine's /usr, with an empty /etc, /var and /usr/local.
+The reader is root there, with a home of its own and a `sudo` that only changes HOME.
+"""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import uuid
+from pathlib import Path
+from typing import Any, Callable
+
+import two_machines
+
+ROOT = Path(sys.argv[2]).resolve()
+PATIENCE = 120
+FILES = {
+    "etc/passwd": "root:x:0:0::/root:/bin/sh\n",
+    "etc/group": "root:x:0:\n",
+    "etc/hostname": "office\n",
+    "etc/machine-id": uuid.uuid4().hex + "\n",  # Without one, systemd would enable every unit.
+    "local/bin/sudo": '#!/bin/sh\nHOME=/root exec "$@"\n',
+}
+
+
+def wait_until(holds: Callable[[], object], what: str) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while not holds():
+        assert time.monotonic() < deadline, "in vain for: " + what
+        time.sleep(0.2)
+
+
+class Office:
+    """A machine that can reboot. It has the network of another, which only holds that."""
+
+    def __init__(self, network: two_machines.Machine, undo: contextlib.ExitStack) -> None:
+        self.network, self.undo = network, undo
+        self.root = Path(undo.enter_context(tempfile.TemporaryDirectory())) / "office"
+        for folder in "etc", "usr/lib", "local/bin", "root", "home/reader":
+            (self.root / folder).mkdir(parents=True)
+        for name in "bin", "sbin", "lib", "lib64":
+            (self.root / name).symlink_to("usr/" + name)
+        for name, text in FILES.items():
+            (self.root / name).write_text(text)
+        (self.root / "local/bin/sudo").chmod(0o755)
+        shutil.copy("/usr/lib/os-release", self.root / "etc")
+        shutil.copy(sys.argv[1], self.root / "local/bin/gossip")
+        shutil.copytree(ROOT / "deploy/systemd", self.root / "home/reader/deploy/systemd")
+        # A host's systemd gives each machine a control group. Without one, this test does.
+        self.groups = []
+        for line in [] if Path("/run/systemd/system").exists() else Path("/proc/mounts").read_text().splitlines():
+            _, place, kind, options = line.split()[:4]
+            if kind == "cgroup2" or "name=systemd" in options:
+                self.groups.append(Path(place) / f"gossip-test-{os.getpid()}")
+                self.groups[-1].mkdir()
+                undo.callback(subprocess.run, ["find", self.groups[-1], "-depth", "-type", "d", "-delete"])
+
+    def first_process(self) -> int:
+        assert self.process.poll() is None, "systemd-nspawn has ended"
+        for child in Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # A helper has ended.
+                if re.search(r"^NSpid:.*\t1$", Path(f"/proc/{child}/status").read_text(), re.M):
+                    return int(child)
+        return 0
+
+    def enter(self) -> list[str]:
+        return ["nsenter", "--target", str(self.first_process()), "--mount", "--uts", "--ipc", "--pid", "--net"]
+
+    def state(self) -> str:
+        return subprocess.run([*self.enter(), "systemctl", "is-system-running"], capture_output=True,
+                              text=True, check=False).stdout.strip()
+
+    def boot(self) -> two_machines.Machine:
+        join = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups)
+        self.process = subprocess.Popen(
+            ["sh", "-ec", join + 'exec "$@"', "sh", "systemd-nspawn", "--boot", "--quiet", "--directory", self.root,
+             "--bind-ro=/usr", f"--bind={self.root}/local:/usr/local", f"--machine=gossip-test-{os.getpid()}",
+             "--register=no", "--console=passive",
+             "--resolv-conf=off", "--link-journal=no", f"--network-namespace-path=/proc/{self.network.shell.pid}/ns/net",
+             *(["--keep-unit"] if self.groups else []), "systemd.unit=multi-user.target"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, start_new_session=True)
+        self.undo.callback(self.end, signal.SIGKILL)
+        wait_until(lambda: self.first_process() and self.state() in ("running", "degraded"), "the boot")
+        shell = two_machines.Machine("office", self.undo, self.enter())
+        shell.type("export HOME=/home/reader PATH=/usr/local/bin:/usr/bin:/usr/sbin; cd")
+        return shell
+
+    def end(self, number: int) -> None:
+        if self.process.poll() is None:
+            os.kill(self.first_process() or self.process.pid, number)
+        self.process.wait(PATIENCE)
+
+
+def status_of(machine: two_machines.Machine, sudo: str = "sudo") -> dict[str, Any]:
+    return dict(json.loads(machine.type(sudo + " gossip status --json")[0]))
+
+
+def follow(undo: contextlib.ExitStack) -> None:
+    machines = two_machines.connect(undo)
+    office = Office(machines["office"], undo)
+    machines["office"] = office.boot()
+    two_machines.follow(ROOT / "README.md", machines)
+    machines["office"].type("gossip wait clock shop:2")
+    before = status_of(machines["office"], sudo="")
+    two_machines.follow(ROOT / "docs/how-to/service.md", machines)
+
+    office.end(signal.SIGRTMIN + 4)  # Asks systemd to power off.
+    machines["office"] = office.boot()
+    event = machines["shop"].type("gossip put stock/pen 10")[0]
+    machines["office"].type(f"sudo gossip wait clock {event} --timeout {PATIENCE}s")
+    after = status_of(machines["office"])
+    assert all(after[field] == before[field] for field in ("node", "key", "cluster")), (before, after)
+    assert after["clock"] == {**before["clock"], "office": 2, "shop": 3} and after["peers"]["alive"] == 1, (before, after)
+    machines["office"].type("systemctl start gossip-backup@office && ls /var/backups/gossip/office/*.db")
+    refusal = machines["office"].type("! gossip backup --dir /var/lib/gossip/office /root/copy.db")
+    assert "/var/backups/gossip" in "".join(refusal), refusal
+
+
+def main() -> None:
+    if os.geteuid() != 0 or not all(map(shutil.which, ("ip", "systemd-nspawn", "/usr/lib/systemd/systemd"))):
+        print("skipped: this needs root, ip, systemd and systemd-nspawn")
+        sys.exit(77)
+    if Path("/usr/libexec/gossip").exists() or not Path("/bin").is_symlink():
+        print("skipped: this machine's /usr has the package gossip, or does not hold the whole system")
+        sys.exit(77)
+    if subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "true"], check=False).returncode != 0:
+        print("skipped: this system does not let us make namespaces")
+        sys.exit(77)
+    with contextlib.ExitStack() as undo:
+        follow(undo)
+
+
+if __name__ == "__main__":
+    main()
