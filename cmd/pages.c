@@ -174,7 +174,9 @@ static void put_command(void)
     printf("\n# FILES\n\n");
     put_paragraphs(command_topic("files"));
     printf(
-        "\n# ENVIRONMENT\n\n*GOSSIP_DIR*\n\tThe node's directory where *--dir* does not name "
+        "\n# ENVIRONMENT\n\n*GOSSIP_API_TOKEN*, *GOSSIP_API_TOKEN_FILE*\n\tThe token for a node "
+        "that *--dir* names by its URL, or a file that holds the token.\n\n*GOSSIP_DIR*\n\tThe "
+        "node's directory where *--dir* does not name "
         "it.\n\n*XDG_DATA_HOME*\n\tWithout either, the directory is *gossip* in this one, or else "
         "in "
         "~/.local/share.\n\n*NO_COLOR*\n\tWhere it is set and not empty, nothing is coloured.\n\n"

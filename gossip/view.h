@@ -63,6 +63,11 @@ void gossip_view_skip_renewals(struct gossip_view *view);
  * NOMEM; then the next call tries again. */
 int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change);
 
+/* Whether your copy has the effect of a write, such as the dot of your own result: that value, or
+ * whatever has replaced it. Ask after a CURRENT, because between two of them the answer is false.
+ * A write of a key outside the prefix counts too, and so does any other event. */
+bool gossip_view_has(const struct gossip_view *view, struct gossip_dot dot);
+
 /* Lets the keys after a RESET come in any order, which is faster for many. Call it before the first
  * gossip_view_next(). The node then prunes nothing while the view lists them. */
 void gossip_view_unsorted(struct gossip_view *view);

@@ -49,8 +49,8 @@ static int compare_entries(const void *a, const void *b)
 }
 
 /* A clock, sorted by name like the result of gossip_vclock_to_json(). */
-static void put_clock(struct text *text, const char *field, const struct names *names,
-                      const struct gossip_vclock *clock)
+void json_put_clock(struct text *text, const char *field, const struct names *names,
+                    const struct gossip_vclock *clock)
 {
     struct entry *entries = malloc((clock->count ? clock->count : 1) * sizeof(*entries));
     size_t count = 0;
@@ -92,7 +92,7 @@ static void open_event(struct text *text, const struct names *names,
     put_dot(text, "dot", names, event->dot);
     json_put_string(text, "author", names_get(names, event->dot.author));
     json_put_number(text, "seq", event->dot.seq);
-    put_clock(text, "clock", names, event->clock);
+    json_put_clock(text, "clock", names, event->clock);
     json_put_time(text, "time", event->time_ms);
     put_hlc(text, event->hlc);
     json_put_hex(text, "hash", event->hash, GOSSIP_HASH_SIZE);
@@ -212,7 +212,7 @@ void json_clock(const struct subject *subject, const char *token, struct text *r
 {
     json_open(ret_text, NULL);
     json_put_string(ret_text, "node", names_get(subject->names, gossip_self(subject->gossip)));
-    put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
+    json_put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
     if (token)
         json_put_string(ret_text, "token", token);
     json_close(ret_text);
@@ -498,7 +498,7 @@ void json_status(const struct subject *subject, struct text *ret_text)
     json_put_hex(ret_text, "epoch", self.epoch, GOSSIP_EPOCH_SIZE);
     json_put_address(ret_text, "address", &address);
     json_put_number(ret_text, "boot", stats.boot);
-    put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
+    json_put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
     json_put_flag(ret_text, "read_only", stats.read_only);
     json_put_start(ret_text, "start", &start);
     json_put_string(ret_text, "standing", subject_standing(subject, self.key));

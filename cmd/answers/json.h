@@ -159,6 +159,10 @@ bool json_read_pruned(const char *data, size_t size, uint64_t *ret_events, char 
 void json_read_member(const char *data, size_t size, const char *key, char *ret_state,
                       size_t capacity, uint64_t *ret_heard_ms);
 
+/* Puts a clock into an open object. */
+void json_put_clock(struct text *text, const char *field, const struct names *names,
+                    const struct gossip_vclock *clock);
+
 /* token may be NULL. */
 void json_clock(const struct subject *subject, const char *token, struct text *ret_text);
 void json_relation(const struct subject *subject, const struct shown_relation *relation,

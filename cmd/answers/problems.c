@@ -64,6 +64,8 @@ static const struct {
                          "member, which must first confirm its last writes or help to mend a fork"},
     [PROBLEM_RUNS_TWICE] = {"runs-twice", "two machines run with the key of one member, and one of "
                                           "them is cut off; `gossip status` names both"},
+    [PROBLEM_API_TOKENS] = {"api-tokens", "the file of --api-tokens is refused, so the earlier "
+                                          "tokens still hold; `gossip status` says why"},
 };
 
 /* Causes come before their effects, and what needs a person before what ends by itself. */
@@ -89,6 +91,9 @@ static const struct {
     {PROBLEM_OVERSTEPPED,
      {"{name} has signed a write beyond its limit, which no honest node does",
       "run `gossip evict {member}{dir}`, which needs cluster.key or the right to evict"}},
+    {PROBLEM_API_TOKENS,
+     {"the file of --api-tokens is refused, so the earlier tokens still hold",
+      "correct the file: "}},
     {PROBLEM_GAP, {0}},
     {PROBLEM_TOO_OLD, {0}},
     {PROBLEM_STUCK, {0}},
@@ -211,6 +216,7 @@ void problems_look(const struct subject *subject, bool ret_has[PROBLEMS])
     ret_has[PROBLEM_WAITING] = start.state != GOSSIP_START_READY;
     ret_has[PROBLEM_SET_BACK] = start.evidence != 0 && !health.has_caught_up;
     ret_has[PROBLEM_EVICTED] = subject_is_out(subject, gossip_identity_key(subject->identity));
+    ret_has[PROBLEM_API_TOKENS] = subject->tokens_fault != NULL;
     ret_has[PROBLEM_LEAVING] = host_is_leaving(subject->gossip);
     ret_has[PROBLEM_LEFT] = subject_has_left(subject);
     ret_has[PROBLEM_ALONE] = !ret_has[PROBLEM_EVICTED] && !ret_has[PROBLEM_LEFT] &&

@@ -27,6 +27,7 @@ enum problem_kind {
     PROBLEM_OVERSTEPPED,
     PROBLEM_LEAVING,
     PROBLEM_RUNS_TWICE,
+    PROBLEM_API_TOKENS,
     PROBLEMS,
 };
 

@@ -53,6 +53,7 @@ struct subject {
     const struct join_list *joins;       /* The nodes to join; NULL: the node is not running. */
     const struct shown_pruning *pruning; /* By --keep; or NULL. */
     uint64_t unheard_ms;                 /* --unheard-after; 0: none. */
+    const char *tokens_fault;            /* Why the file of --api-tokens is refused; or NULL. */
     const struct key_count *keys;        /* NULL: they are not counted. */
     enum folding folding;                /* Of members; names has that of authors. */
     int slowest_reader; /* The process whose stream needs the oldest event; 0: unknown; -1: no

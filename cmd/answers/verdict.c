@@ -160,6 +160,11 @@ static void explain_problem(const struct subject *subject, struct verdict *verdi
     case PROBLEM_STAMPS_AHEAD:
         explain_stamps(subject, verdict);
         break;
+    case PROBLEM_API_TOKENS:
+        say(subject, SIZE_MAX, problem_brief(PROBLEM_API_TOKENS).cause,
+            problem_brief(PROBLEM_API_TOKENS).step, verdict);
+        text_add(&verdict->step, subject->tokens_fault);
+        break;
     case PROBLEM_RUNS_TWICE:
         warning_tell_twice(subject, index, &verdict->cause, &verdict->step);
         break;

@@ -175,6 +175,11 @@ bool command_line_next(struct command_line *line)
     while (!line->ended && *line->words) {
         char *word = *line->words++;
 
+        if (line->command->takes_program && line->count > 0 && *line->words &&
+            strcmp(word, "--") == 0) {
+            line->program = line->words;
+            break;
+        }
         if (has_options && strcmp(word, "--") == 0) {
             has_options = false;
         } else if (!has_options || word[0] != '-' || word[1] == '\0') {

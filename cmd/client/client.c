@@ -11,6 +11,7 @@
 #include "cmd/base/kernel.h"
 #include "cmd/base/now.h"
 #include "cmd/base/ticker.h"
+#include "cmd/client/remote.h"
 #include "store/base/lock.h"
 
 enum {
@@ -42,10 +43,12 @@ static bool is_at_work(const struct client *client)
 static bool wait_ready(struct client *client, short events)
 {
     struct pollfd ready = {.fd = client->socket, .events = events};
+    int patience_ms = client->patience_ms > 0 ? client->patience_ms : ANSWER_MS;
+    int left_ms = client->until_ms ? timeout_until(*client->until_ms) : -1;
     int count;
 
     do
-        count = poll(&ready, 1, client->patience_ms > 0 ? client->patience_ms : ANSWER_MS);
+        count = poll(&ready, 1, left_ms >= 0 && left_ms < patience_ms ? left_ms : patience_ms);
     while ((count < 0 && errno == EINTR) || (count == 0 && is_at_work(client)));
     client->timed_out = count == 0;
     return count > 0;
@@ -78,7 +81,17 @@ static int open_process(int descriptor)
     return kernel_open_process(peer.pid);
 }
 
-enum exit_code client_connect(const struct directory *directory, struct client *ret_client)
+enum exit_code client_locate(const char *path, enum exit_code missing,
+                             struct directory *ret_directory)
+{
+    if (!remote_is_url(path))
+        return directory_open(path, missing, ret_directory);
+    *ret_directory = (struct directory){.path = path, .descriptor = -1};
+    return remote_check(path);
+}
+
+static enum exit_code connect_to_socket(const struct directory *directory,
+                                        struct client *ret_client)
 {
     struct sockaddr_un address;
     socklen_t size;
@@ -105,8 +118,25 @@ enum exit_code client_connect(const struct directory *directory, struct client *
     return code;
 }
 
+enum exit_code client_connect(const struct directory *directory, struct client *ret_client)
+{
+    struct text headers = {0};
+    enum exit_code code;
+    int descriptor;
+
+    if (!remote_is_url(directory->path))
+        return connect_to_socket(directory, ret_client);
+    code = remote_connect(directory->path, &descriptor, &headers);
+    if (code == EXIT_OK)
+        *ret_client = (struct client){.socket = descriptor, .process = -1, .headers = headers};
+    else
+        text_clear(&headers);
+    return code;
+}
+
 void client_close(struct client *client)
 {
+    text_clear(&client->headers);
     close(client->socket);
     if (client->process >= 0)
         close(client->process);
@@ -152,10 +182,12 @@ bool client_send(struct client *client, const char *method, const char *target, 
 
     http_reader_start(&client->reader, read_socket, client);
     text_print(&head,
-               "%s %s HTTP/1.1\r\nHost: gossip\r\nUser-Agent: gossip\r\nAccept: %s\r\n"
+               "%s %s HTTP/1.1\r\n%sUser-Agent: gossip\r\nAccept: %s\r\n"
                "Connection: close\r\nContent-Length: %zu\r\n\r\n",
-               method, target, plain ? "text/plain" : "application/json", size);
-    sent = !head.failed && send_all(client, head.data, head.size) && send_all(client, body, size);
+               method, target, client->headers.data ? client->headers.data : "Host: gossip\r\n",
+               plain ? "text/plain" : "application/json", size);
+    sent = !head.failed && !client->headers.failed && send_all(client, head.data, head.size) &&
+           send_all(client, body, size);
     text_clear(&head);
     return sent;
 }

@@ -1,5 +1,5 @@
 /*
- * Sends requests to a running node over the Unix socket in its directory.
+ * Sends requests to a running node over the Unix socket in its directory, or at a URL (remote.h).
  */
 #ifndef CMD_CLIENT_H
 #define CMD_CLIENT_H
@@ -13,15 +13,22 @@
 
 struct client {
     int socket;
-    int process; /* A pidfd of the node's process; -1 if the system gives none. */
+    int process;         /* A pidfd of the node's process; -1 if the system gives none. */
+    struct text headers; /* For a URL; else empty. */
     struct http_reader reader;
     int patience_ms; /* Timeout for an answer; 0: 60 s, since a disk may stall. */
 
     /* For requests that may take long: the node's directory. After each timeout we ask the node
      * whether it still answers, and if so, wait again. NULL: one timeout is the limit. */
     const struct directory *lives;
-    bool timed_out; /* The last read or write failed because of the timeout. */
+    const uint64_t *until_ms; /* Reading also times out when this time has come; may be NULL. */
+    bool timed_out;           /* The last read or write failed because of the timeout. */
 };
+
+/* Like directory_open(), but path may also be a URL. That gives a directory without a descriptor,
+ * which is good only for client_connect() and directory_close(). */
+enum exit_code client_locate(const char *path, enum exit_code missing,
+                             struct directory *ret_directory);
 
 /* Connects to the node. Returns EXIT_NO_NODE, without an error message, if no node listens. */
 enum exit_code client_connect(const struct directory *directory, struct client *ret_client);

@@ -291,6 +291,9 @@ enum exit_code directory_cluster_text(const char *node_path, const char *path,
     bool has_own = false;
 
     ret_text[0] = '\0';
+    /* No token may use the cluster's key, so the key must not go to a port. */
+    if (path && strstr(node_path, "://") && access(node_path, F_OK) != 0)
+        path = NULL;
     if (!path) {
         code = directory_open(node_path, EXIT_NO_NODE, &directory);
         if (code != EXIT_OK)

@@ -44,6 +44,7 @@ server_sources = files(
   'api/shares.c',
   'api/show.c',
   'api/stream.c',
+  'api/tokens.c',
   'api/undo.c',
   'api/value.c',
   'api/view.c',

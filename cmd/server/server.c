@@ -21,6 +21,7 @@
 #include "cmd/base/text_file.h"
 #include "cmd/server/api/listener.h"
 #include "cmd/server/api/microhttpd.h"
+#include "cmd/server/api/tokens.h"
 #include "cmd/server/node/lan_sockets.h"
 #include "gossip/format/datagram.h"
 #include "gossip/base/least.h"
@@ -188,7 +189,7 @@ static int open_shared(struct gossip_server *server, const struct node_options *
     int error = GOSSIP_OK;
 
     server->doors[API_OPERATOR].directory = server->directory;
-    for (size_t i = API_WRITER; i < API_ASKERS && error == GOSSIP_OK; i++) {
+    for (size_t i = API_WRITER; i <= API_READER && error == GOSSIP_OK; i++) {
         const char *path = i == API_WRITER ? options->writers : options->readers;
         int descriptor = path ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
@@ -217,6 +218,9 @@ static int open_tcp(struct gossip_server *server, const struct node_options *opt
     if (error == GOSSIP_OK && options->has_page)
         error = loopback_listen("--page", &options->page, &server->page.listener,
                                 &server->page.address);
+    if (error == GOSSIP_OK && options->api_text)
+        error = loopback_listen("--api", &options->api, &server->doors[API_BEARER].listener,
+                                &server->api_address);
     return error;
 }
 
@@ -265,6 +269,7 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
                 .payload_max = options->node.payload_max,
                 .joins = joins_list(server->joins),
                 .inviter = server->inviter,
+                .tokens = server->tokens,
                 .listen = options->listen,
                 .advertise = address_is_any(&server->advertised) ? NULL : options->advertise,
                 .keep = options->keep,
@@ -420,6 +425,8 @@ static int open_node(struct gossip_server *server, struct node_options *options)
         error = open_faults(server, options);
     if (error == GOSSIP_OK)
         error = open_shared(server, options);
+    if (error == GOSSIP_OK && options->api_tokens)
+        error = tokens_open(options->api_tokens, &server->tokens);
     if (error == GOSSIP_OK && server->before_start)
         error = server->before_start(server);
     if (error == GOSSIP_OK && !server->is_running)
@@ -448,11 +455,14 @@ static void close_node(struct gossip_server *server)
     for (size_t i = 0; i < API_ASKERS; i++)
         http_close(server->doors[i].http);
     api_destroy(server->api);
+    tokens_close(server->tokens);
     log_close(server->log);
     for (size_t i = 0; i < API_ASKERS; i++) {
         struct door *door = &server->doors[i];
 
-        if (door->listener >= 0)
+        if (door->listener >= 0 && i == API_BEARER)
+            close(door->listener);
+        else if (door->listener >= 0)
             listener_close(&door->directory, door->listener);
         if (i != API_OPERATOR && door->directory.path)
             directory_close(&door->directory);
@@ -512,6 +522,8 @@ static void log_ready(struct gossip_server *server)
         log_add_address(server->log, FIELD_HTTP, &server->probes.address);
     if (server->page.server)
         log_page(server);
+    if (server->tokens)
+        log_add_address(server->log, FIELD_API, &server->api_address);
     log_add(server->log, FIELD_DIR, server->directory.path);
     log_add_number(server->log, FIELD_PID, (uint64_t)getpid());
     log_add(server->log, FIELD_VERSION, gossip_version());
@@ -547,7 +559,7 @@ static void log_advertised(struct gossip_server *server)
 
 static void log_groups(struct gossip_server *server)
 {
-    for (size_t i = API_WRITER; i < API_ASKERS; i++) {
+    for (size_t i = API_WRITER; i <= API_READER; i++) {
         if (!server->doors[i].http || listener_admits_group(&server->doors[i].directory))
             continue;
         log_begin(server->log, MESSAGE_GROUP_LOCKED_OUT);
@@ -652,6 +664,8 @@ static int run_http(struct gossip_server *server)
     int error = GOSSIP_OK;
 
     _Static_assert(1 + API_ASKERS == HOST_SHARES, "the program and each socket have a share");
+    if (server->tokens && tokens_refresh(server->tokens, server->log))
+        http_review(server->doors[API_BEARER].http);
     for (unsigned i = 0; i < API_ASKERS && error == GOSSIP_OK; i++) {
         host_serve(server->gossip, 1 + i);
         if (server->doors[i].http)

@@ -25,9 +25,9 @@ struct port {
     struct http_tcp *server;
 };
 
-/* A socket of the API. */
+/* A socket of the API, or the port of --api. */
 struct door {
-    struct directory directory; /* Without a path: there is none. */
+    struct directory directory; /* Without a path: it has none. */
     int listener;
     struct http *http;
 };
@@ -50,6 +50,8 @@ struct gossip_server {
     struct inviter *inviter; /* Belongs to transport. */
     bool allows_faults;      /* transport is then one of faults_open(). */
     size_t fault_count;
+    struct tokens *tokens; /* NULL without --api. */
+    struct gossip_address api_address;
     struct gossip_saver *saver;
     struct gossip *gossip;
     struct log *log;

@@ -16,6 +16,7 @@
 #include "cmd/client/client.h"
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
+#include "cmd/client/remote.h"
 #include "cmd/server/api/api.h"
 #include "gossip/base/crypto.h"
 #include "gossip/library/host.h"
@@ -167,6 +168,8 @@ static enum exit_code complain_of_silence(const struct ask *ask, const struct cl
         ask->files && !begun && error == HTTP_ERR_CUT && tries->hangups++ < HANGUPS_MAX;
     if (tries->goes_on)
         return EXIT_INPUT_OUTPUT;
+    if (ask->outlasts && error != HTTP_ERR_MALFORMED)
+        return EXIT_NO_NODE;
     if (error == HTTP_ERR_MALFORMED) {
         complain("what listens in %s does not answer as a node does; %s", path, next);
         return EXIT_INPUT_OUTPUT;
@@ -483,7 +486,9 @@ __attribute__((noinline)) static void complain_of_no_socket(const struct directo
     const char *path = directory->path;
     long pid;
 
-    if (node_files_are_shared(directory->descriptor))
+    if (remote_is_url(path))
+        remote_complain_of_absence(path);
+    else if (node_files_are_shared(directory->descriptor))
         complain("no node is running on %s; wait for it: `gossip wait --dir %s up`", path,
                  shell_word(path).text);
     else if (node_files_have_only_socket(directory->descriptor))
@@ -504,7 +509,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
     struct directory directory;
     struct client client;
     struct files files;
-    enum exit_code code = directory_open(
+    enum exit_code code = client_locate(
         path, ask->files || ask->quiet ? EXIT_CONFIGURATION : EXIT_NO_NODE, &directory);
 
     if (code != EXIT_OK)
@@ -516,16 +521,19 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
                                      ? (int)ask->retry_ms + PATIENCE_MS
                                      : ask->patience_ms;
             /* Reading events can take long, and so can the arrival of a node's values. */
-            client.lives = ask->files || ask->is_conditional ? &directory : NULL;
+            client.lives = ask->files || ask->is_conditional || (ask->outlasts && !ask->until_ms)
+                               ? &directory
+                               : NULL;
+            client.until_ms = ask->until_ms;
             code = ask_node(ask, &client, &directory, tries);
             client_close(&client);
             break;
         }
         if (code != EXIT_NO_NODE)
             break;
-        if (!ask->files && ask->quiet)
+        if (!ask->files && (ask->quiet || ask->outlasts))
             break;
-        if (!ask->files || node_files_are_shared(directory.descriptor)) {
+        if (!ask->files || remote_is_url(path) || node_files_are_shared(directory.descriptor)) {
             complain_of_no_socket(&directory);
             break;
         }

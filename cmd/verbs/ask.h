@@ -49,6 +49,10 @@ struct ask {
     /* If no node is running, return EXIT_NO_NODE without an error message. A missing directory is
      * an error: EXIT_CONFIGURATION. */
     bool quiet;
+    /* For a stream that is followed: also return EXIT_NO_NODE without an error message if the node
+     * ends, or is silent for too long, or until *until_ms. That pointer may be NULL. */
+    bool outlasts;
+    const uint64_t *until_ms;
     bool ends;   /* Wait until the node's process has ended. */
     bool whole;  /* Also write the answer if its status is an error. */
     bool writes; /* The request may wait after a start of the node. Then print the reason. */
@@ -89,8 +93,8 @@ enum exit_code ask_check_option(const char *path, const char *option);
 void ask_add(struct ask *ask, const char *name, const char *value);
 void ask_add_number(struct ask *ask, const char *name, uint64_t value);
 
-/* Sends the request to the node of the directory path, and writes the answer. EXIT_NO_NODE if no
- * node is running and its files do not help. */
+/* Sends the request to the node of path, a directory or a URL, and writes the answer. EXIT_NO_NODE
+ * if no node is running and its files do not help. */
 enum exit_code ask(const struct ask *ask, const char *path);
 
 /* The same with the cluster's key as the body: see directory_cluster_text(). */

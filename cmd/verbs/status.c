@@ -44,7 +44,7 @@ static const struct command_option status_options[] = {
     {.name = "exit-code",
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
-             "no-values, stuck, unheard, too-old, revoked-key, overstepped, leaving or "
+             "no-values, stuck, unheard, too-old, revoked-key, overstepped, leaving, api-tokens or "
              "runs-twice"},
     {ASK_FORMER},
     {ASK_SHORT},

@@ -316,7 +316,7 @@ static enum exit_code turn(struct top *top)
 static enum exit_code follow(const char *path)
 {
     struct top top = {.signals = -1, .client.socket = -1};
-    enum exit_code code = directory_open(path, EXIT_NO_NODE, &top.directory);
+    enum exit_code code = client_locate(path, EXIT_NO_NODE, &top.directory);
     enum exit_code left;
 
     if (code != EXIT_OK)

@@ -14,6 +14,7 @@
 #include "cmd/base/text.h"
 #include "cmd/client/client.h"
 #include "cmd/client/directory.h"
+#include "cmd/client/remote.h"
 #include "cmd/server/api/api.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/transport.h"
@@ -46,9 +47,9 @@ static enum exit_code look(const char *path, bool must_answer)
     struct stat status;
     enum exit_code code;
 
-    if (stat(path, &status) < 0 && errno == ENOENT)
+    if (!remote_is_url(path) && stat(path, &status) < 0 && errno == ENOENT)
         return EXIT_NO_NODE;
-    code = directory_open(path, EXIT_CONFIGURATION, &directory);
+    code = client_locate(path, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
     code = client_connect(&directory, &client);
@@ -72,8 +73,10 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
     while ((code = look(path, true)) == EXIT_NO_NODE && now_ms() < end_ms)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
     if (code == EXIT_NO_NODE) {
-        if (stat(path, &status) < 0 && strstr(path, "://"))
-            complain("no node is up on %s: that is a URL, but --dir takes a directory", path);
+        if (remote_is_url(path))
+            remote_complain_of_absence(path);
+        else if (stat(path, &status) < 0 && strstr(path, "://"))
+            complain("no node is up on %s: the URL of a node is http://HOST:PORT", path);
         else if (stat(path, &status) < 0)
             complain(
                 "no node is up on %s: there is no such directory; `gossip init --dir %s` makes one",
@@ -104,7 +107,7 @@ static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
     long pid;
 
     snprintf(lock, sizeof(lock), "%s/" DIRECTORY_STORE ".lock", path);
-    while (spent_ms < *timeout_ms && access(path, F_OK) == 0 &&
+    while (spent_ms < *timeout_ms && (remote_is_url(path) || access(path, F_OK) == 0) &&
            (code = look(path, false)) == EXIT_NO_NODE &&
            (spent_ms < LAUNCH_MS || lock_find_holder(lock, &pid))) {
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);

@@ -6,30 +6,26 @@
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/watch_follow.h"
 
-enum { RETRY_MS = 1000, RETRY_MAX_MS = 3600 * 1000 };
-
 /* Takes what follows "--" as the command, and ends the words there. */
-static void split_command(char **words, struct watch_command *command)
+static void split_command(char **words, struct program *program)
 {
     while (*words && strcmp(*words, "--") != 0)
         words++;
-    command->words = *words ? words + 1 : NULL;
+    program->words = *words ? words + 1 : NULL;
     *words = NULL;
 }
 
 static bool check_command(struct command_line *line, struct watch *watch)
 {
-    struct watch_command *command = &watch->command;
+    struct program *program = &watch->program;
 
-    if (!command->words && (command->pause_ms > 0 || command->tries > 0))
+    if (!program->words && (program->pause_ms > 0 || program->tries > 0))
         command_line_refuse(line, "--pause and --tries are for a command: add -- COMMAND");
-    else if (command->words && !command->words[0])
+    else if (program->words && !program->words[0])
         command_line_refuse(line, "no command follows --");
-    else if (command->words && (watch->confirms || line->json))
+    else if (program->words && (watch->confirms || line->json))
         command_line_refuse(line, "with a command, no events are printed: leave out %s",
                             watch->confirms ? "--confirm" : "--json");
-    if (command->pause_ms == 0)
-        command->pause_ms = RETRY_MS;
     return !line->ended;
 }
 
@@ -44,7 +40,7 @@ static bool read_options(struct command_line *line, struct watch *watch)
         command_line_refuse(line, "--cursor names no file");
     else if (watch->confirms && !watch->file)
         command_line_refuse(line, "--confirm moves the cursor in a file: name it with --cursor");
-    watch->json = line->json || watch->command.words;
+    watch->json = line->json || watch->program.words;
     return !line->ended;
 }
 
@@ -52,7 +48,7 @@ static enum exit_code run(struct command_line *line)
 {
     struct watch watch = {.left = ALL, .signals = -1, .changes = -1, .lock = -1};
 
-    split_command(line->words, &watch.command);
+    split_command(line->words, &watch.program);
     if (!read_options(line, &watch))
         return line->code;
     return watch_follow(&watch, line->directory);
@@ -96,13 +92,9 @@ static const struct command_option watch_options[] = {
     {.name = "reconnect",
      OPTION_FLAG(struct watch, reconnects),
      .text = "if the node ends or is not running yet, wait for it"},
-    {.name = "pause",
-     OPTION_SECONDS(struct watch, command.pause_ms, 1, RETRY_MAX_MS),
-     .since = 2,
-     .value = "TIME",
-     .text = "how long to wait before COMMAND runs again; it doubles, up to a minute (1s)"},
+    PROGRAM_PAUSE_OPTION(struct watch, 2),
     {.name = "tries",
-     OPTION_COUNT(struct watch, command.tries),
+     OPTION_COUNT(struct watch, program.tries),
      .since = 2,
      .value = "N",
      .text = "exit with 1 if COMMAND has failed N times for one event (never)"},

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/signalfd.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "cmd/server/api/api.h"
@@ -19,6 +20,7 @@
 #include "cmd/base/colour.h"
 #include "cmd/client/cursor_file.h"
 #include "cmd/client/directory.h"
+#include "cmd/client/remote.h"
 #include "cmd/answers/json.h"
 #include "cmd/base/text.h"
 #include "cmd/base/signals.h"
@@ -356,7 +358,8 @@ static uint64_t run_commands(struct watch *watch, const char *data, size_t size)
         bool is_done;
 
         next = (const char *)memchr(line, '\n', (size_t)(data + size - line)) + 1;
-        code = watch_command_run(&watch->command, line, (size_t)(next - line), &is_done);
+        code =
+            watch_command_run(&watch->program, watch->file, line, (size_t)(next - line), &is_done);
         if (is_done && json_read_cursor(line, (size_t)(next - line), &cursor) && !cursor.failed)
             set_cursor(watch, cursor.data, cursor.size);
         else if (is_done)
@@ -364,7 +367,7 @@ static uint64_t run_commands(struct watch *watch, const char *data, size_t size)
         text_clear(&cursor);
         save(watch);
         count += is_done;
-        if (!watch->ended && (code != EXIT_OK || watch->command.is_interrupted))
+        if (!watch->ended && (code != EXIT_OK || watch->program.is_interrupted))
             end(watch, code);
     }
     return count;
@@ -395,7 +398,7 @@ static uint64_t show_lines(struct watch *watch, const char *data, size_t size)
         if (next == data) {
             pass(watch, data + strlen(API_PASSED));
             next = (const char *)memchr(data, '\n', (size_t)(end_of_data - data)) + 1;
-        } else if (watch->command.words) {
+        } else if (watch->program.words) {
             count += run_commands(watch, data, (size_t)(next - data));
         } else {
             count += (watch->json ? print_json : print_text)(watch, data, (size_t)(next - data));
@@ -621,6 +624,8 @@ static enum exit_code run_watch(struct watch *watch)
                 complain_of_end(watch);
             met = true;
             watch->has_shown = false;
+        } else if (!met && !watch->reconnects && remote_is_url(path)) {
+            remote_complain_of_absence(path);
         } else if (!met && !watch->reconnects &&
                    node_files_are_shared(watch->directory.descriptor)) {
             complain("no node is running on %s; wait for it with --reconnect", path);
@@ -636,7 +641,8 @@ static enum exit_code run_watch(struct watch *watch)
             end(watch, EXIT_NO_NODE);
             break;
         }
-        if (code == EXIT_NO_NODE)
+        /* A forwarder of ports accepts connections also while the node is away. */
+        if (code == EXIT_NO_NODE || remote_is_url(path))
             wait_for_node(watch);
     }
     hear_last(watch);
@@ -653,21 +659,28 @@ static enum exit_code open_watch(struct watch *watch)
     sigset_t signals;
 
     signals_to_end(&signals);
-    if (sigprocmask(SIG_BLOCK, &signals, &watch->command.mask) == 0)
+    if (sigprocmask(SIG_BLOCK, &signals, &watch->program.mask) == 0)
         watch->signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
-    if (watch->command.words)
-        watch_command_prepare(&watch->command, path);
+    if (watch->program.words)
+        program_prepare(&watch->program, "watch", path);
     if (watch->signals < 0)
         return complain_of_system("cannot wait for signals on", path,
                                   "close something and try again");
-    if (watch->reconnects) {
+    if (watch->reconnects && remote_is_url(path)) {
+        const struct timespec period = {.tv_nsec = REMOTE_RETRY_MS * 1000000L};
+
+        watch->changes = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+        if (watch->changes < 0 ||
+            timerfd_settime(watch->changes, 0, &(struct itimerspec){period, period}, NULL) < 0)
+            return complain_of_system("cannot wait for a node on", path,
+                                      "close something and try again");
+    } else if (watch->reconnects) {
         /* A node renames its socket to the final name when it listens. */
         watch->changes = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
         if (watch->changes < 0 || inotify_add_watch(watch->changes, path, IN_MOVED_TO) < 0)
             return complain_of_system("cannot wait for a node on", path,
                                       "close something, or raise fs.inotify.max_user_watches");
     }
-    watch->command.cursor_file = watch->file;
     code = watch->file ? cursor_file_lock(watch->file, ".lock", false, &watch->lock) : EXIT_OK;
     return watch->file && code == EXIT_OK ? cursor_file_read(watch->file, &watch->cursor) : code;
 }
@@ -689,7 +702,7 @@ static void close_watch(struct watch *watch)
 
 enum exit_code watch_follow(struct watch *watch, const char *path)
 {
-    enum exit_code code = directory_open(path, EXIT_NO_NODE, &watch->directory);
+    enum exit_code code = client_locate(path, EXIT_NO_NODE, &watch->directory);
 
     if (code != EXIT_OK)
         return code;

@@ -24,9 +24,9 @@ struct watch {
     bool is_short;
     bool reconnects;
     bool is_strict;
-    struct watch_command command;
+    struct program program;
     int signals;
-    int changes; /* An inotify descriptor that reports a starting node; -1 without --reconnect. */
+    int changes; /* Readable when a node may have started; -1 without --reconnect. */
 
     struct client client;
     struct text line;   /* The beginning of a line whose rest has not arrived. */

@@ -87,7 +87,7 @@ groups:
         annotations:
           description: Events wait for others that no reachable node has. Start the nodes that are down.
       - alert: GossipNodeHarmed
-        expr: gossip_problem{problem=~"evicted|set-back|poisonous|overstepped|runs-twice"} == 1
+        expr: gossip_problem{problem=~"evicted|set-back|poisonous|overstepped|runs-twice|api-tokens"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:

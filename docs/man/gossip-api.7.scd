@@ -12,7 +12,7 @@ curl --unix-socket D/api.sock http://node/v1/clock
 
 # DESCRIPTION
 
-A running node answers HTTP/1.1 on the Unix socket api.sock in its directory, for its own user and root. Arguments are in the query, percent-encoded. A payload is the body, byte for byte, at most 1 MiB.
+A running node answers HTTP/1.1 on the Unix socket api.sock in its directory, for its own user and root. With *--api*, it also serves reads and writes on a TCP port, to requests with "Authorization: Bearer TOKEN"; others get a 401 there. Arguments are in the query, percent-encoded. A payload is the body, byte for byte, at most 1 MiB.
 
 Answers are JSON, one object a line, with the fields of the verbs' --json. With .json after its path, a list is one array. With "Accept: text/plain" they are the text that the verbs print. The header Gossip-Exit is the exit code that the verb would have. An error is
 
@@ -53,7 +53,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.
 
 *GET /v1/view*
-	The values under *prefix*, and then each change, as *gossip view --follow* shows them; also as server-sent events. *after*: a cursor; *dump=1*: end when the copy is current. *complete* and *no\_renewals* work as the options of *gossip view*.
+	The values under *prefix*, and then each change, as *gossip view --follow* shows them; also as server-sent events. *after*: a cursor; *dump=1*: end when the copy is current. *complete*, *clock* and *no\_renewals* work as the options of *gossip view*.
 
 *GET /v1/log*
 	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *key*, *limit*, *all* and *contested* work as the options of *gossip log*.

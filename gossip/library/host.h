@@ -41,7 +41,7 @@ const char *host_notice_text(const struct gossip *gossip);
 /* host_serve() says who makes the following publications: 0 for the program, else the number of a
  * socket. Each such "share" has its own limits on waiting publications. Results for sockets come
  * only from host_result_pop(). */
-enum { HOST_SHARES = 4 };
+enum { HOST_SHARES = 5 };
 void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
 
@@ -428,6 +428,9 @@ char *host_reader_cursor(const struct gossip_reader *reader);
 uint64_t host_reader_unread(const struct gossip_reader *reader);
 struct gossip_view;
 uint64_t host_view_unread(const struct gossip_view *view);
+
+/* After a CURRENT, replaces a clock by the events for which gossip_view_has() is true. NOMEM. */
+int host_view_clock(const struct gossip_view *view, struct gossip_vclock *ret_clock);
 
 /* Lets a view that is current pass the events of other keys. Returns whether none is left.
  * Otherwise gossip_view_next() has work, or an error. */

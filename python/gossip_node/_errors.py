@@ -222,8 +222,8 @@ _BY_EXIT: dict[tuple[int, int], type[Error]] = {
     (500, 65): Damaged, (503, 1): Busy, (503, 3): Away, (503, 4): Indexing, (503, 71): NoMemory}
 _AT_503: dict[type[Error], type[Error]] = {Limit: Busy, NotFound: NotYet, Stopped: Away}
 _BY_STATUS: dict[int, type[Error]] = {
-    400: Invalid, 403: Permission, 404: NotFound, 405: Invalid, 409: Exists, 410: Pruned,
-    413: Limit, 414: Invalid, 500: Io, 501: Observer, 503: Temporary, 504: TimedOut, 507: Full}
+    400: Invalid, 401: Permission, 403: Permission, 404: NotFound, 405: Invalid, 409: Exists,
+    410: Pruned, 413: Limit, 414: Invalid, 500: Io, 501: Observer, 503: Temporary, 504: TimedOut, 507: Full}
 
 
 def advise(kind: type[Error], doing: str) -> Error:

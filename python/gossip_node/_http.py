@@ -1,6 +1,7 @@
-"""As much HTTP as a node speaks, over its Unix socket. Nothing blocks: a step yields its wait."""
+"""As much HTTP as a node speaks, over its socket or port. Nothing blocks: a step yields its wait."""
 
 import _socket
+import errno
 import math
 import os
 import select
@@ -9,10 +10,14 @@ import time
 from collections.abc import Callable, Generator
 from typing import NamedTuple, TypeVar
 
+from ._place import Place
+
 T = TypeVar("T")
 
 READ_SIZE = 1 << 18
 BACKLOG_WAIT_S = 0.01
+CONNECT_S = 5.0
+KEEPALIVE_S = 10  # A reader has no time limit, so TCP must notice that the node's machine has gone.
 
 
 def never() -> bool:
@@ -37,6 +42,7 @@ class Link:
     def __init__(self) -> None:
         # Not socket.socket, which gevent replaces by one that waits.
         self._socket = _socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+        self._head = ""
         self.made = time.monotonic()
         self._buffer = bytearray()
         self._left: int | None = 0  # Bytes of the body that are still to come; None: chunks.
@@ -46,7 +52,40 @@ class Link:
     def close(self) -> None:
         self._socket.close()
 
-    def connect(self, directory: bytes) -> Steps[None]:
+    def connect(self, place: Place) -> Steps[None]:
+        self._head = place.headers()
+        yield from self._connect_to_port(place) if place.host else self._connect_to_socket(place.directory)
+
+    def _connect_to_port(self, place: Place) -> Steps[None]:
+        """Only the look-up of a name blocks. A name that is not known counts as an absent node."""
+        try:
+            found = _socket.getaddrinfo(place.host, place.port, 0, socket.SOCK_STREAM)
+        except socket.gaierror as error:
+            raise ConnectionError(error.strerror) from None
+        for family, _, _, _, address in found:
+            self._socket.close()
+            try:
+                self._socket = _socket.socket(family, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+            except OSError as error:
+                if error.errno != errno.EAFNOSUPPORT:
+                    raise
+                number = errno.EAFNOSUPPORT
+                continue
+            self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+            for option, value in ((socket.TCP_NODELAY, 1), (socket.TCP_KEEPIDLE, KEEPALIVE_S),
+                                  (socket.TCP_KEEPINTVL, KEEPALIVE_S)):
+                self._socket.setsockopt(socket.IPPROTO_TCP, option, value)
+            end = time.monotonic() + CONNECT_S
+            while (number := self._socket.connect_ex(address)) in (errno.EINPROGRESS, errno.EALREADY):
+                if time.monotonic() >= end:
+                    number = errno.ETIMEDOUT
+                    break
+                yield Wait(self._socket.fileno(), select.POLLOUT, until=end)
+            if number in (0, errno.EISCONN):
+                return
+        raise ConnectionError(os.strerror(number))
+
+    def _connect_to_socket(self, directory: bytes) -> Steps[None]:
         while True:
             # The address of a socket has room for a short path only.
             place = os.open(directory, os.O_PATH | os.O_DIRECTORY)
@@ -71,7 +110,7 @@ class Link:
 
     def request(self, method: str, target: str, body: bytes = b"") -> Steps[None]:
         """Sends a request, and reads the head of its answer."""
-        head = f"{method} {target} HTTP/1.1\r\nHost: node\r\nContent-Length: {len(body)}\r\n\r\n"
+        head = f"{method} {target} HTTP/1.1\r\n{self._head}Content-Length: {len(body)}\r\n\r\n"
         rest = memoryview(head.encode() + body)
         while rest:
             try:

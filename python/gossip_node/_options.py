@@ -45,6 +45,9 @@ class Options(TypedDict, total=False):
 class AllOptions(Options, total=False):
     """All keywords of Node(): `gossip help node` explains them. None leaves one out."""
 
+    api: str | None
+    api_tokens: Path | None
+    api_open: bool | None
     lan: bool | None
     probe_period: Time
     single_copy: bool | None

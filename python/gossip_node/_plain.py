@@ -385,8 +385,11 @@ class Node(BaseNode):
             return False
 
 
-def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None) -> Node:
+def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None, token: str | None = None) -> Node:
     """The node that runs on dir, in this process or another. It needs no C library.
+
+    dir may also be the URL of a node's --api, such as "http://127.0.0.1:7080". That needs a token,
+    by default the one in GOSSIP_API_TOKEN, or in the file that GOSSIP_API_TOKEN_FILE names.
 
     It waits up to wait seconds for a node that is starting. timeout is Node.timeout. While the node
     is away, calls raise Away. Views and iterators wait, and go on when it is back. All of it goes on
@@ -394,5 +397,5 @@ def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None) -> Node:
     """
     node = Node.__new__(Node)
     node.timeout = timeout
-    node._open(Remote(dir, seconds_of(wait)), node._limit_of_connect(wait))
+    node._open(Remote(dir, seconds_of(wait), token), node._limit_of_connect(wait))
     return node

@@ -29,7 +29,7 @@ from ._errors import (Away, Error, Indexing, Io, NoMemory, NotYet, Old, Permissi
 from ._handover import Copy, Feed, Receiver, Reply
 from ._http import Link, Steps, Wait, never
 from ._options import Path
-from ._server import encode_path
+from ._place import Place
 from ._worker import CATCH_UP_S, STALL_S, Threaded, poll_timeout_ms
 
 CONNECTIONS_MAX = 128  # For short requests, and as many for writes that wait for copies.
@@ -105,9 +105,9 @@ def _reading_of(line: dict[str, Any], is_complete: bool | None) -> Reading:
 class _Stream:
     """Lines of JSON, over one connection after another."""
 
-    def __init__(self, doing: str, directory: bytes) -> None:
+    def __init__(self, doing: str, place: Place) -> None:
         self.doing = doing
-        self._socket = directory + b"/api.sock"
+        self._place = place
         self._start = 0  # When the node that broke off last had made its socket.
         self.breaks = 0
         self.link: Link | None = None
@@ -120,7 +120,7 @@ class _Stream:
             piece = yield from self.link.read(condition)
         except OSError:
             with contextlib.suppress(OSError):
-                start = os.stat(self._socket).st_ctime_ns
+                start = self._find_start(self.link)
                 self.breaks, self._start = self.breaks + 1 if start == self._start else 1, start
             if self.breaks == BREAKS_MAX:
                 raise Io(f"cannot {self.doing}: the node breaks its answer off each time; look at "
@@ -134,6 +134,12 @@ class _Stream:
         whole, _, self._rest = self._rest.rpartition(b"\n")
         return [json.loads(line) for line in whole.split(b"\n")]
 
+    def _find_start(self, link: Link) -> int:
+        """A port does not show the node's start. There, a stream that has lasted counts as a new one."""
+        if self._place.host:
+            return self._start + (time.monotonic() > link.made + PROBE_S)
+        return os.stat(self._place.directory + b"/api.sock").st_ctime_ns
+
     def close(self) -> None:
         if self.link is not None:
             self.link.close()
@@ -141,9 +147,9 @@ class _Stream:
 
 
 class Remote(Threaded):
-    def __init__(self, directory: Path | bytes, wait_s: float = 0) -> None:
+    def __init__(self, where: Path | bytes, wait_s: float = 0, token: str | None = None) -> None:
         super().__init__()
-        self.directory, self._wait_s = os.path.abspath(encode_path(directory)), wait_s
+        self._place, self._wait_s = Place(where, token), wait_s
         self.fresh_until = self._turned = -math.inf
         self._heard = self._patience = 0.0  # When the node has answered; until when readers wait.
         self._needed = 0  # Copies that show no later moment may be old.
@@ -241,7 +247,7 @@ class Remote(Threaded):
         self.is_stalled, self.fresh_until = is_stalled, now + FRESH_S
 
     def _log(self, level: int, text: str) -> None:
-        _system.log(level, f"the node on {os.fsdecode(self.directory)}: {text}")
+        _system.log(level, f"the node on {self._place.name}: {text}")
 
     def _step(self, job: _Job, now: float) -> bool:
         """False: the job has ended."""
@@ -299,7 +305,7 @@ class Remote(Threaded):
         """Returns a link that has the head of the answer."""
         while self._idle and not self._idle[-1][1].is_usable():
             self._idle.pop()[1].close()
-        place = os.fsdecode(self.directory)
+        place = self._place.name
         with contextlib.ExitStack() as undo:
             try:
                 is_new = not self._idle
@@ -307,11 +313,14 @@ class Remote(Threaded):
                 undo.callback(link.close)
                 if is_new:
                     self._links.add(link)
-                    yield from link.connect(self.directory)
+                    yield from link.connect(self._place)
             except PermissionError:
                 raise Permission(f"cannot {doing}: this user may not use {place}/api.sock; start "
                                  "the node with --readers or --writers") from None
-            except (FileNotFoundError, NotADirectoryError, ConnectionError):
+            except (FileNotFoundError, NotADirectoryError, ConnectionError) as error:
+                if self._place.host:
+                    raise Away(f"cannot {doing}: no node answers on {place} ({error}); check that it "
+                               "runs with --api") from None
                 raise Away(f"cannot {doing}: no node runs on {place}; start one with "
                            "`gossip node`, or use Node()") from None
             except OSError as error:
@@ -556,7 +565,7 @@ class Remote(Threaded):
         def is_awaited() -> bool:
             return copy.awaited > copy.shown >= moment
 
-        with contextlib.closing(_Stream("read a view", self.directory)) as stream:
+        with contextlib.closing(_Stream("read a view", self._place)) as stream:
             while True:
                 moment = self.moment
                 copy.begin(False)
@@ -600,7 +609,7 @@ class Remote(Threaded):
     def _follow_events(self, reader: _Reader) -> Steps[None]:
         """As for a view, only a new stream says when it has all earlier events."""
         feed, target = reader.feed, _target("/v1/watch", strict=int(not reader.accept_loss), current=1)
-        with contextlib.closing(_Stream("read events", self.directory)) as stream:
+        with contextlib.closing(_Stream("read events", self._place)) as stream:
             if reader.cursor == b"now":
                 self._placing += 1
                 try:

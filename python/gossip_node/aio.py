@@ -379,9 +379,9 @@ class Node(BaseNode):
             return False
 
 
-def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None) -> Node:
+def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None, token: str | None = None) -> Node:
     """As gossip_node.connect(). It connects in `async with connect(...)`, or when awaited."""
     node = Node.__new__(Node)
     node.timeout = timeout
-    node._driver, node._start_s = Remote(dir, seconds_of(wait)), node._limit_of_connect(wait)
+    node._driver, node._start_s = Remote(dir, seconds_of(wait), token), node._limit_of_connect(wait)
     return node

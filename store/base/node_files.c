@@ -98,8 +98,8 @@ int node_files_open(const char *path, const char *next, struct complaint *compla
         return complaint_of_errno(complaint, "cannot open the directory", path, next);
     if (strstr(path, "://") != NULL)
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
-                             "%s is a URL, but --dir takes a directory; a node on another machine "
-                             "takes commands only there, as with ssh",
+                             "%s is a URL, but this needs the node's directory; a URL serves only "
+                             "to read and write, so do this on the node's machine, as with ssh",
                              path);
     return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                          "there is no directory %s; `gossip init --dir %s` makes one", path,

@@ -2,6 +2,7 @@
 #ifndef TESTS_API_BY_HAND_H
 #define TESTS_API_BY_HAND_H
 
+#include "cmd/server/api/tokens.h"
 #include "tests/support/by_hand.h"
 
 #include "cmd/server/api/routes.h"
@@ -82,7 +83,10 @@ static inline struct api_response ask_with(const char *line, struct api_request 
 
 static inline struct api_response ask_as(enum api_asker asker, const char *line)
 {
-    return ask_with(line, (struct api_request){.asker = asker});
+    static const struct permit reading;
+
+    return ask_with(line, (struct api_request){.asker = asker,
+                                               .permit = asker == API_BEARER ? &reading : NULL});
 }
 
 /* Clears the response. 0: it is pending. */

@@ -24,6 +24,7 @@ static void each_socket_has_its_routes(struct story *story)
         snprintf(line, sizeof(line), "%s %s", route->method, route->path);
         assert_int_equal(status_of(ask_as(API_READER, line)) != 403,
                          strstr(allowed[API_READER], name) != NULL);
+        assert_int_equal(status_of(ask_with(line, (struct api_request){.asker = API_BEARER})), 403);
         assert_int_equal(status_of(ask_as(API_WRITER, line)) != 403,
                          strstr(allowed[API_READER], name) || strstr(allowed[API_WRITER], name));
     }

@@ -182,6 +182,18 @@ static void take_change(struct program *program, const struct gossip_change *cha
     }
 }
 
+/* The view has exactly the events of the clock. */
+static void require_clock(const struct gossip_view *view, const struct gossip_vclock *clock)
+{
+    for (size_t i = 0; i < clock->count; i++) {
+        struct gossip_dot dot = {clock->authors[i], clock->counters[i]};
+
+        assert_true(gossip_view_has(view, dot));
+        dot.seq++;
+        assert_false(gossip_view_has(view, dot));
+    }
+}
+
 /* Takes at most so many changes. If there are no more, the copy must be right. */
 static void view(struct world *world, unsigned node, unsigned most)
 {
@@ -200,6 +212,7 @@ static void view(struct world *world, unsigned node, unsigned most)
     assert_true(*program->view_cursor);
     for (unsigned i = 0; i < KEYS; i++)
         assert_string_equal(program->copy[i], values_of(world, node, i));
+    require_clock(program->view, gossip_clock(world_gossip(world, node)));
 }
 
 static void take_event(struct program *program, const struct gossip_event *event)
@@ -254,6 +267,28 @@ static void restart(struct world *world, unsigned node)
 }
 
 /* ---- Views and readers. ---- */
+
+static void view_has_a_write_from_its_current_on(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    struct gossip_dot dot;
+
+    put(world, 0, 1, 0);
+    world_run(world, STORY_MINUTE_MS);
+    view(world, 0, UINT32_MAX);
+    put(world, 0, 2, 0);
+    world_run(world, STORY_SECOND_MS);
+    dot = (struct gossip_dot){gossip_self(world_gossip(world, 0)), 2};
+    assert_false(gossip_view_has(programs[0].view, dot));
+    while (!*programs[0].copy[2]) {
+        view(world, 0, 1);
+        assert_false(gossip_view_has(programs[0].view, dot));
+    }
+    view(world, 0, 1);
+    assert_true(gossip_view_has(programs[0].view, dot));
+    assert_false(gossip_view_has(programs[0].view, (struct gossip_dot){UINT32_MAX, 1}));
+    end(story);
+}
 
 static void view_follows_an_eviction(struct story *story)
 {
@@ -570,6 +605,7 @@ static void value_of_a_floor_expires(struct story *story)
     end(story);
 }
 
+LONG_STORY(view_has_a_write_from_its_current_on, 1)
 LONG_STORY(view_follows_an_eviction, 2)
 LONG_STORY(pruning_waits_for_them, 2)
 LONG_STORY(listing_outlasts_pruning, 1)
@@ -587,6 +623,7 @@ LONG_STORY(value_of_a_floor_expires, 2)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        STORY_TEST(view_has_a_write_from_its_current_on),
         STORY_TEST(view_follows_an_eviction),
         STORY_TEST(pruning_waits_for_them),
         STORY_TEST(loss_stays_until_accepted),

@@ -11,6 +11,7 @@
 #include "cmd/server/api/live.h"
 #include "cmd/server/api/routes.h"
 #include "cmd/server/api/stream.h"
+#include "cmd/server/api/tokens.h"
 #include "cmd/server/api/wait.h"
 
 enum { STARTING_MS = 60000 };
@@ -245,6 +246,7 @@ struct subject api_subject(const struct api *api)
                             .pruning =
                                 pruner_timeout_ms(&api->pruner) >= 0 ? &api->pruner.keeping : NULL,
                             .slowest_reader = api_slowest_reader(api),
+                            .tokens_fault = tokens_fault(api->options.tokens),
                             .unheard_ms = api->options.unheard_ms};
 }
 
@@ -305,6 +307,24 @@ void api_make_array(struct api_response *response)
     response->type = API_JSON;
 }
 
+static bool may_ask(const struct api_request *request, struct api_response *response)
+{
+    const struct permit *permit = request->permit;
+    enum api_asker rank = !permit ? request->asker : permit->may_write ? API_WRITER : API_READER;
+    bool is_for_writers = request->route->least == API_WRITER;
+    char error[64];
+
+    if (rank <= request->route->least)
+        return true;
+    snprintf(error, sizeof(error), "this %s is only for reading%s", permit ? "token" : "socket",
+             rank == API_READER ? "" : " and writing");
+    api_answer_error(response, 403, EXIT_PERMISSION, error,
+                     !is_for_writers ? "ask the node's operator, who uses the node's own directory"
+                     : permit        ? "ask the node's operator for a token that may write"
+                                     : "use the directory of --writers");
+    return false;
+}
+
 void api_handle(struct api *api, const struct api_request *request,
                 struct api_response *ret_response)
 {
@@ -319,15 +339,9 @@ void api_handle(struct api *api, const struct api_request *request,
     is_array = api_wants_array(&routed);
     routed.plain = request->plain && !is_array;
     api->asker = request->asker;
-    if (request->asker > routed.route->least) {
-        api_answer_error(ret_response, 403, EXIT_PERMISSION,
-                         request->asker == API_READER
-                             ? "this socket is only for reading"
-                             : "this socket is only for reading and writing",
-                         routed.route->least == API_WRITER
-                             ? "use the directory of --writers"
-                             : "ask the node's operator, who uses the node's own directory");
-    } else if (routed.route->probe) {
+    if (!may_ask(&routed, ret_response))
+        return;
+    if (routed.route->probe) {
         routed.route->probe(api, ret_response);
     } else if (api->failed < 0) {
         api_answer_failure(ret_response, api->failed);

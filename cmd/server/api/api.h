@@ -18,6 +18,8 @@
 enum { API_BODY_MAX = 1 << 20, API_LINES_MAX = 4096 };
 
 struct api;
+struct permit;
+struct tokens;
 struct inviter;
 struct join_list;
 struct directory;
@@ -27,8 +29,9 @@ struct api_stream;
 struct api_lines;
 struct api_wait;
 
-/* Who asks. Each may do less than the one before. */
-enum api_asker { API_OPERATOR, API_WRITER, API_READER, API_ASKERS };
+/* Who asks. Each may do less than the one before. A bearer has come to the port of --api, and may
+ * do nothing by that: its permit makes it a writer or a reader. */
+enum api_asker { API_OPERATOR, API_WRITER, API_READER, API_BEARER, API_ASKERS };
 
 struct api_options {
     struct gossip *gossip;
@@ -45,6 +48,7 @@ struct api_options {
     uint32_t payload_max;
     const struct join_list *joins; /* The nodes to join; may be NULL. */
     struct inviter *inviter;       /* NULL: requests about invitations are refused. */
+    const struct tokens *tokens;   /* Those of --api; or NULL. */
     const char *listen;            /* As the user wrote it; or NULL. */
     const char *advertise;         /* The address for invitations; NULL: those of transport. */
     /* A transport made by faults_open(). NULL: requests for faults are refused. */
@@ -76,11 +80,12 @@ struct api_request {
     const char *condition;     /* The name of a header such as If-Match, if there is one. */
     const struct route *route; /* Set by api_handle(). */
     enum api_asker asker;
-    bool is_verb;        /* Of the operator's command, for which some room is held back. */
-    bool may_wait;       /* The caller can ask again later: see api_response.retry. */
-    bool is_python;      /* Its head is like that of the Python package. */
-    bool wants_events;   /* It prefers text/event-stream. */
-    const char *last_id; /* The header Last-Event-ID; or NULL. */
+    const struct permit *permit; /* That of a bearer's token; else NULL. */
+    bool is_verb;                /* Of the operator's command, for which some room is held back. */
+    bool may_wait;               /* The caller can ask again later: see api_response.retry. */
+    bool is_python;              /* Its head is like that of the Python package. */
+    bool wants_events;           /* It prefers text/event-stream. */
+    const char *last_id;         /* The header Last-Event-ID; or NULL. */
 
     const void *body; /* May be NULL if size is above API_BODY_MAX. */
     size_t size;

@@ -36,7 +36,7 @@ const struct route *route_find(const struct api_request *request, bool only_prob
 
     for (const struct route *route = routes; route < routes + route_count; route++)
         if (is_at(route, request, only_probes) &&
-            (route->probe ? is_read(request) : strcmp(route->method, request->method) == 0))
+            strcmp(route->method, is_read(request) ? "GET" : request->method) == 0)
             return route;
     for (const struct route *route = routes; route < routes + route_count; route++)
         if (is_at(route, request, only_probes))

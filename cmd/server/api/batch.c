@@ -8,6 +8,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/base/units.h"
 #include "cmd/server/api/state.h"
+#include "cmd/server/api/tokens.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/typed.h"
 #include "gossip/format/frame.h"
@@ -194,6 +195,8 @@ struct batch_row *batch_read_rows(const struct api *api, const struct api_reques
                                may_delete, &rows[done]);
         if (!fault.error && rows[done].size > api->options.payload_max)
             fault = api_size_fault(api, message);
+        if (!fault.error && has_values && !permit_covers(request->permit, rows[done].key))
+            fault = api_uncovered_fault;
         if (!fault.error && has_values && api_is_set(request, "check") &&
             !limit_allows(&api->options.identity->certificate.limit, rows[done].key,
                           strlen(rows[done].key)))

@@ -23,10 +23,10 @@ int hangups_open(int also, int listener)
     return hangups;
 }
 
-bool hangups_add(int hangups, int descriptor, void *owner)
+bool hangups_add(int hangups, int descriptor, bool is_tcp, void *owner)
 {
     /* epoll reports a hangup (EPOLLHUP) even if no event is asked for. */
-    struct epoll_event event = {.events = 0, .data = {.ptr = owner}};
+    struct epoll_event event = {.events = is_tcp ? EPOLLRDHUP : 0, .data = {.ptr = owner}};
 
     return epoll_ctl(hangups, EPOLL_CTL_ADD, descriptor, &event) == 0;
 }

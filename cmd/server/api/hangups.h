@@ -10,9 +10,10 @@
  * when `also` is readable. -1: failed, see errno. */
 int hangups_open(int also, int listener);
 
-/* Watches descriptor until hangups_remove(). Returns false if the system refuses, for
- * example without memory. */
-bool hangups_add(int hangups, int descriptor, void *owner);
+/* Watches descriptor until hangups_remove(). Over TCP a client that has gone looks like one that
+ * has only ended its sending, so both count. Returns false if the system refuses, for example
+ * without memory. */
+bool hangups_add(int hangups, int descriptor, bool is_tcp, void *owner);
 void hangups_remove(int hangups, int descriptor);
 
 /* Returns the owner of a connection that the client has closed; NULL: there is none. Sets

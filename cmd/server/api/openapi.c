@@ -1,7 +1,7 @@
 /*
  * Describes the routes in OpenAPI 3.1. A shape is a short form of a JSON schema: a type such as
- * string, the Name of a shape below, [shape] for a list, <shape> for an object with any keys,
- * {key:shape,optional?:shape}, or several of these with | between them. Among the keys,
+ * string or bytes, the Name of a shape below, [shape] for a list, <shape> for an object with any
+ * keys, {key:shape,optional?:shape}, or several of these with | between them. Among the keys,
  * @name stands for the fields of a table below.
  */
 #include "cmd/server/api/routes.h"
@@ -137,11 +137,19 @@ static void put_choice(struct text *text, const char *key, const char *shape)
     } else if (*shape == '{') {
         json_put_string(text, "type", "object");
         put_fields(text, shape);
+    } else if (strncmp(shape, "bytes", (size_t)length) == 0) {
+        json_put_string(text, "type", "string");
+        json_put_string(text, "format", "binary");
     } else if (isupper((unsigned char)*shape)) {
         snprintf(place, sizeof(place), "#/components/schemas/%.*s", length, shape);
         json_put_string(text, "$ref", place);
     } else {
         json_put_bytes(text, "type", shape, (size_t)length);
+        /* Without a format, generators for Go and Java take 32 bits. */
+        if (strncmp(shape, "integer", (size_t)length) == 0)
+            json_put_string(text, "format", "int64");
+        else if (strncmp(shape, "number", (size_t)length) == 0)
+            json_put_string(text, "format", "double");
     }
     json_close(text);
 }
@@ -163,11 +171,23 @@ static void put_shape(struct text *text, const char *key, const char *shape)
 }
 /* NOLINTEND(misc-no-recursion) */
 
+static void put_words(struct text *text, const char *words)
+{
+    json_open_list(text, "enum");
+    for (; *words; words += strspn(words, " ")) {
+        json_put_bytes(text, NULL, words, strcspn(words, " "));
+        words += strcspn(words, " ");
+    }
+    json_close_list(text);
+}
+
 static void put_parameters(struct text *text, const struct route_parameter *parameter)
 {
     for (; parameter && parameter->name; parameter++) {
         bool is_number = parameter->type > PARAMETER_FLAG;
 
+        if (!parameter->text)
+            continue;
         json_open(text, NULL);
         json_put_string(text, "name", parameter->name);
         json_put_string(text, "in", "query");
@@ -178,8 +198,12 @@ static void put_parameters(struct text *text, const struct route_parameter *para
                         is_number                           ? "integer"
                         : parameter->type == PARAMETER_FLAG ? "boolean"
                                                             : "string");
-        if (is_number)
+        if (parameter->words)
+            put_words(text, parameter->words);
+        if (is_number) {
+            json_put_string(text, "format", "int64");
             json_put_number(text, "minimum", !parameter->may_be_zero);
+        }
         if (parameter->maximum > 0)
             json_put_number(text, "maximum", parameter->maximum);
         json_close(text);
@@ -187,18 +211,17 @@ static void put_parameters(struct text *text, const struct route_parameter *para
     }
 }
 
-/* shape may be NULL. */
+/* Without a shape, the content is text or bytes. */
 static void put_type(struct text *text, const char *type, const char *shape)
 {
     json_open(text, type);
-    if (shape)
-        put_shape(text, "schema", shape);
+    put_shape(text, "schema", shape ? shape : strcmp(type, API_BYTES) == 0 ? "bytes" : "string");
     json_close(text);
 }
 
-/* A request's body, or an answer. other_type may be NULL. */
-static void put_content(struct text *text, const char *key, const char *description,
-                        const char *type, const char *shape, const char *other_type)
+/* Opens a request's body, or an answer. other_type may be NULL. */
+static void open_content(struct text *text, const char *key, const char *description,
+                         const char *type, const char *shape, const char *other_type)
 {
     json_open(text, key);
     json_put_string(text, "description", description);
@@ -207,7 +230,48 @@ static void put_content(struct text *text, const char *key, const char *descript
     if (other_type)
         put_type(text, other_type, strcmp(other_type, API_LINES) == 0 ? shape : "string");
     json_close(text);
+}
+
+static void put_content(struct text *text, const char *key, const char *description,
+                        const char *type, const char *shape)
+{
+    open_content(text, key, description, type, shape, NULL);
     json_close(text);
+}
+
+static void put_completeness(struct text *text)
+{
+    json_open(text, "headers");
+    json_open(text, "Gossip-Complete");
+    json_put_string(text, "description",
+                    "no: the node lacks its values; keys may be missing or old");
+    json_open(text, "schema");
+    json_put_string(text, "type", "string");
+    put_words(text, "yes no");
+    json_close(text);
+    json_close(text);
+    json_close(text);
+}
+
+static bool takes_conditions(const struct route *route)
+{
+    for (const struct route_parameter *at = route->parameters; at && at->name; at++)
+        if (strcmp(at->name, "if") == 0 || strcmp(at->name, "conditions") == 0)
+            return true;
+    return false;
+}
+
+/* A socket needs nothing, and the port of --api a token. */
+static void put_security(struct text *text)
+{
+    json_open_list(text, "security");
+    json_open(text, NULL);
+    json_close(text);
+    json_open(text, NULL);
+    json_open_list(text, "token");
+    json_close_list(text);
+    json_close(text);
+    json_close_list(text);
 }
 
 static void put_route(struct text *text, const struct route *route, bool with_other_type)
@@ -232,15 +296,21 @@ static void put_route(struct text *text, const struct route *route, bool with_ot
     put_parameters(text, route->probe ? NULL : route_common);
     json_close_list(text);
     if (route->body)
-        put_content(text, "requestBody", route->body, types[ROUTE_BYTES], NULL, NULL);
+        put_content(text, "requestBody", route->body, types[ROUTE_BYTES], NULL);
     json_open(text, "responses");
-    put_content(text, "200",
-                route->form == ROUTE_LINES || route->form == ROUTE_LIST
-                    ? "A stream of one object a line. The schema is that of a line."
-                    : "The answer.",
-                types[route->form], route->answer, with_other_type ? route->other_type : NULL);
+    open_content(text, "200",
+                 route->form == ROUTE_LINES || route->form == ROUTE_LIST
+                     ? "A stream of one object a line. The schema is that of a line."
+                     : "The answer.",
+                 types[route->form], route->answer, with_other_type ? route->other_type : NULL);
+    if (route->reads_values)
+        put_completeness(text);
+    json_close(text);
+    if (takes_conditions(route))
+        put_content(text, "412", "A condition does not hold, so that value was not written.",
+                    API_JSON, error);
     put_content(text, "default", "What is wrong, and what to do.",
-                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : error, NULL);
+                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : error);
     json_close(text);
     json_close(text);
 }
@@ -286,10 +356,12 @@ static void describe(struct text *ret_text, bool with_other_types)
     json_open(ret_text, "info");
     json_put_string(ret_text, "title", "gossip");
     json_put_string(ret_text, "version", gossip_version());
-    json_put_string(ret_text, "description",
-                    "The local API of a node, on the Unix socket api.sock in its directory. Later "
-                    "versions may add fields. See gossip-api(7).");
+    json_put_string(
+        ret_text, "description",
+        "The API of a node, on the Unix socket api.sock in its directory, or with a "
+        "token on the port of --api. Later versions may add fields. See gossip-api(7).");
     json_close(ret_text);
+    put_security(ret_text);
     json_open(ret_text, "paths");
     /* The routes of one path stand together. */
     for (const struct route *route = routes; route < routes + route_count; route++) {
@@ -302,6 +374,12 @@ static void describe(struct text *ret_text, bool with_other_types)
     put_arrays(ret_text);
     json_close(ret_text);
     json_open(ret_text, "components");
+    json_open(ret_text, "securitySchemes");
+    json_open(ret_text, "token");
+    json_put_string(ret_text, "type", "http");
+    json_put_string(ret_text, "scheme", "bearer");
+    json_close(ret_text);
+    json_close(ret_text);
     json_open(ret_text, "schemas");
     for (size_t i = 0; i < sizeof(shapes) / sizeof(shapes[0]); i++)
         put_shape(ret_text, shapes[i].name, shapes[i].shape);

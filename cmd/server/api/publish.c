@@ -9,6 +9,7 @@
 #include "cmd/args/token.h"
 #include "cmd/server/api/batch.h"
 #include "cmd/server/api/routes.h"
+#include "cmd/server/api/tokens.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
@@ -36,6 +37,10 @@ struct api_fault api_condition_fault(const struct api *api, int error)
         return unmet;
     return error == GOSSIP_ERR_NOT_FOUND ? unjudged : api_publish_fault(api, error);
 }
+
+const struct api_fault api_uncovered_fault = {
+    403, EXIT_PERMISSION, "this token may write only keys under its prefixes; nothing was written",
+    "ask the node's operator which prefixes it has"};
 
 struct api_fault api_size_fault(const struct api *api, char message[96])
 {
@@ -306,10 +311,15 @@ static void publish(struct api *api, const struct api_request *request,
 {
     bool has_lines = is_batch(request) || (!publication->key && api_is_set(request, "lines"));
     struct api_fault misfit = misfit_of(publication, has_lines, response->is_conditional);
+    struct gossip_publication scoped = *publication;
+    uint8_t once[GOSSIP_HASH_SIZE];
     char message[96];
     uint64_t ticket = 0;
     int error;
 
+    /* batch_read_rows() checks the keys of a batch. */
+    if (!is_batch(request) && !permit_covers(request->permit, publication->key))
+        misfit = api_uncovered_fault;
     if (misfit.status != 0) {
         answer_fault(response, misfit);
         return;
@@ -324,7 +334,12 @@ static void publish(struct api *api, const struct api_request *request,
         answer_fault(response, api_size_fault(api, message));
         return;
     }
-    error = gossip_publish_with(api->options.gossip, publication, &ticket);
+    if (request->permit && publication->once) {
+        permit_scope_once(request->permit, publication->once, publication->once_size, once);
+        scoped.once = once;
+        scoped.once_size = sizeof(once);
+    }
+    error = gossip_publish_with(api->options.gossip, &scoped, &ticket);
     await_result(api, request, error, ticket, response);
 }
 

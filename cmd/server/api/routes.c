@@ -36,8 +36,9 @@
 #define KEYED \
     NEEDED("key", "1 to 256 bytes of UTF-8"), \
     TEXT("context", "replace only the values that were shown with this context"), \
-    TEXT("if", "unchanged: only if the key still has that context; absent: only if it has no value; " \
-               "never: a delete that only waits as a condition does, and looks up once"), \
+    {.name = "if", .words = "unchanged absent never", \
+     .text = "unchanged: only if the key still has that context; absent: only if it has no value; " \
+             "never: a delete that only waits as a condition does, and looks up once"}, \
     STRICT, \
     COUNT("context_size", "the body has a context of this length, after a cursor"), \
     WRITING
@@ -51,7 +52,7 @@ const struct route_parameter route_common[] = {
     FLAG("former", "in text, list former authors and members too"),
     FLAG("short", "leave former authors and members out"),
     FLAG("colour", "colours in text"),
-    TYPED(BYTES, "_", "ignored; against caches", 0),
+    {.name = "_", .type = PARAMETER_BYTES}, /* Ignored; clients add it against caches. */
     {.name = NULL},
 };
 
@@ -116,10 +117,11 @@ const struct route routes[] = {
                          TEXT("after", "the cursor of a line current"),
                          FLAG("dump", "end after the first line current"),
                          FLAG("complete", "no line current while the node lacks its values"),
+                         FLAG("clock", "each line current has the clock of the writes that it covers"),
                          FLAG("no_renewals", "leave out a key that was written again as it was")),
      .form = ROUTE_LINES,
-     .answer = "{reset:boolean}|{current:string,incomplete?:boolean}|{key:string,count:integer,"
-               "values:[Value],concurrent_delete?:boolean,context:string}",
+     .answer = "{reset:boolean}|{current:string,incomplete?:boolean,clock?:Clock}|"
+               "{key:string,count:integer,values:[Value],concurrent_delete?:boolean,context:string}",
      .other_type = API_EVENTS, .handle = api_handle_view},
     {ROUTE("GET", "/v1/log", "log", "Events, each after all that could have caused it."),
      FOR(READER), VALUES, SLOW,

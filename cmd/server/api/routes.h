@@ -19,7 +19,8 @@ enum parameter_type {
 struct route_parameter {
     const char *name; /* NULL ends the list. */
     enum parameter_type type;
-    const char *text;
+    const char *text;  /* NULL: the description leaves it out. */
+    const char *words; /* All that a text may be, with spaces between them; NULL: any. */
     bool is_needed;
     bool may_be_zero;
     uint64_t maximum; /* Of a number; 0: UNITS_MAX. */

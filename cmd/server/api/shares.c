@@ -9,7 +9,8 @@
 
 enum { TELL_MS = 60000 };
 
-static const char *const socket_words[SHARES] = {"own", "writers", "readers", "http", "page"};
+static const char *const socket_words[SHARES] = {"own", "writers", "readers",
+                                                 "api", "http",    "page"};
 static const char *const part_words[SHARE_PARTS] = {"connections", "watchers", "writes", "bytes",
                                                     "descriptors"};
 

@@ -245,6 +245,7 @@ struct api_fault {
 
 /* The fault of an event whose result has not come when the node ends. */
 extern const struct api_fault api_unknown_fault;
+extern const struct api_fault api_uncovered_fault; /* The token's prefixes do not cover it. */
 
 /* How to answer an error of gossip_publish() or of its result. */
 struct api_fault api_publish_fault(const struct api *api, int error);

@@ -26,6 +26,8 @@ struct api_view {
     bool has_news;      /* Lines were shown since the last "current". */
     bool is_indexing;   /* The node could not read values at the last look. */
     struct text cursor; /* Of the copy; empty in the middle of a round. */
+    bool shows_clock;
+    struct gossip_vclock clock; /* With shows_clock, the events that the cursor stands for. */
     uint64_t told_ms;
     uint64_t delivery; /* The node's state at the last look. */
     uint64_t revision;
@@ -48,12 +50,17 @@ static int add_plain_key(const struct gossip_change *change, struct text *line)
 }
 
 /* "current"; without a cursor, "reset". */
-static void add_mark(bool plain, const struct gossip_change *change, struct text *line)
+static void add_mark(const struct api_view *view, const struct gossip_change *change,
+                     struct text *line)
 {
     const char *cursor = change->cursor;
+    bool has_clock = cursor && view->shows_clock;
 
-    if (plain) {
-        text_print(line, "%s%s", cursor ? "current\t" : "reset", cursor ? cursor : "");
+    if (view->stream.plain) {
+        text_print(line, "%s%s%s", cursor ? "current\t" : "reset", cursor ? cursor : "",
+                   has_clock ? "\t" : "");
+        if (has_clock)
+            plain_clock(view->stream.names.names, &view->clock, line);
         return;
     }
     json_open(line, NULL);
@@ -63,6 +70,8 @@ static void add_mark(bool plain, const struct gossip_change *change, struct text
         json_put_flag(line, "reset", true);
     if (cursor && !change->is_complete)
         json_put_flag(line, "incomplete", true);
+    if (has_clock)
+        json_put_clock(line, "clock", view->stream.names.names, &view->clock);
     json_close(line);
 }
 
@@ -120,7 +129,7 @@ static int add_change(struct api_view *view, const struct gossip_change *change,
 
     begin_line(view, change, line);
     if (change->kind != GOSSIP_CHANGE_KEY)
-        add_mark(view->stream.plain, change, line);
+        add_mark(view, change, line);
     else
         error = add_key(view, change, line);
     end_line(view, change, line);
@@ -155,6 +164,12 @@ static int add_shared(struct api_view *view, struct text *line)
 
 static int add_current(struct api_view *view, struct text *line)
 {
+    struct api_stream *stream = &view->stream;
+    int error =
+        view->shows_clock ? names_refresh(&stream->names, stream->api->options.gossip) : GOSSIP_OK;
+
+    if (error < 0)
+        return error;
     view->told_ms = now_ms();
     view->stream.due_ms = view->told_ms + HEARTBEAT_MS;
     view->has_ended = view->is_dump;
@@ -202,7 +217,7 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
         return API_STREAM_AGAIN;
     text_add(&view->cursor, change.cursor);
     stream->due_ms = view->has_news || view->told_ms == 0 ? 0 : view->told_ms + view->quiet_ms;
-    if (view->cursor.failed)
+    if (view->cursor.failed || (view->shows_clock && host_view_clock(view->view, &view->clock) < 0))
         return GOSSIP_ERR_NOMEM;
     return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
 }
@@ -234,6 +249,7 @@ static void clear(struct api_stream *stream)
 {
     gossip_view_close(((struct api_view *)stream)->view);
     text_clear(&((struct api_view *)stream)->cursor);
+    gossip_vclock_clear(&((struct api_view *)stream)->clock);
 }
 
 void api_handle_view(struct api *api, const struct subject *subject,
@@ -264,6 +280,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     view->stream.plain = request->plain && !request->wants_events;
     view->as_events = request->wants_events;
     view->is_dump = api_is_set(request, "dump");
+    view->shows_clock = api_is_set(request, "clock");
+    view->stream.names.folding = FOLD_NONE; /* A client must find each author in the clock. */
     error =
         gossip_view_open(subject->gossip, query.key, after && *after ? after : NULL, &view->view);
     view->wants_complete = api_is_set(request, "complete");

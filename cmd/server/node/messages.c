@@ -21,7 +21,7 @@ static const struct message_budget lists = {.burst = 10000, .per_second = 100};
 static const struct message_row messages[MESSAGES] = {
     [MESSAGE_READY] = {"ready", LEVEL_INFO, &all,
                        BIT(NODE) | BIT(ADDRESS) | BIT(BOOT) | BIT(DIR) | BIT(PID) | BIT(VERSION),
-                       BIT(CLOCK) | BIT(HTTP) | BIT(PAGE) | BIT(NEXT)},
+                       BIT(CLOCK) | BIT(HTTP) | BIT(PAGE) | BIT(API) | BIT(NEXT)},
     [MESSAGE_FAULTS_ALLOWED] = {"faults-allowed", LEVEL_WARN, &all, BIT(NEXT) | BIT(COUNT), 0},
     [MESSAGE_SIGNAL] = {"signal", LEVEL_INFO, &all, BIT(SIGNAL), 0},
     [MESSAGE_FAILED] = {"failed", LEVEL_ERROR, &all, BIT(REASON) | BIT(NEXT), BIT(STORE)},
@@ -91,7 +91,10 @@ static const struct message_row messages[MESSAGES] = {
                                     BIT(NODE) | BIT(ADDRESS) | BIT(REASON), 0},
     [MESSAGE_NOTIFY_FAILED] = {"notify-failed", LEVEL_WARN, &few, BIT(REASON), 0},
     [MESSAGE_API] = {"api", LEVEL_WARN, &few, BIT(MESSAGE), 0},
-    [MESSAGE_API_REFUSED] = {"api-refused", LEVEL_WARN, &few, BIT(REASON), 0},
+    [MESSAGE_API_REFUSED] = {"api-refused", LEVEL_WARN, &few, BIT(REASON), BIT(ADDRESS)},
+    [MESSAGE_TOKENS_READ] = {"tokens-read", LEVEL_INFO, &few, BIT(FILE) | BIT(COUNT), 0},
+    [MESSAGE_TOKENS_REFUSED] = {"tokens-refused", LEVEL_WARN, &few,
+                                BIT(FILE) | BIT(REASON) | BIT(NEXT), 0},
     [MESSAGE_SHARE_FULL] = {"share-full", LEVEL_WARN, &few,
                             BIT(SOCKET) | BIT(KIND) | BIT(COUNT) | BIT(NEXT), 0},
     [MESSAGE_GROUP_LOCKED_OUT] = {"group-locked-out", LEVEL_WARN, &all, BIT(DIR) | BIT(NEXT), 0},
@@ -113,8 +116,9 @@ static const struct field_row fields[FIELDS] = {
     [FIELD_KIND] = {"kind", false},         [FIELD_HTTP] = {"http", false},
     [FIELD_JOIN] = {"join", false},         [FIELD_KEY] = {"key", false},
     [FIELD_BUDGET] = {"budget", false},     [FIELD_PAGE] = {"page", false},
-    [FIELD_VALUE] = {"value", false},       [FIELD_FILE] = {"file", false},
-    [FIELD_SOCKET] = {"socket", false},     [FIELD_TOOK_MS] = {"took_ms", true},
+    [FIELD_API] = {"api", false},           [FIELD_VALUE] = {"value", false},
+    [FIELD_FILE] = {"file", false},         [FIELD_SOCKET] = {"socket", false},
+    [FIELD_TOOK_MS] = {"took_ms", true},
 };
 
 static const struct level_row levels[] = {

@@ -109,31 +109,42 @@ static void read_budget(struct command_line *line, void *field)
                         line->value);
 }
 
-/* With --http-open, :PORT means all addresses: those of IPv6 and IPv4, or of IPv4 if there is no
- * other. */
-static bool read_http(struct command_line *line, struct node_options *options)
+/* Reads the text of --http or --api, which may be NULL. With is_open, :PORT means all addresses:
+ * those of IPv6 and IPv4, or of IPv4 if there is no other. */
+static bool read_port(struct command_line *line, const char *name, const char *text, bool is_open,
+                      struct gossip_address *ret_address)
 {
-    const char *reason =
-        options->http_text ? loopback_read(options->http_text, &options->http) : NULL;
+    const char *reason = text ? loopback_read(text, ret_address) : NULL;
     struct address_parts parts;
     const char *fault;
 
-    if (options->is_http_open && !options->http_text) {
-        command_line_refuse(line, "--http-open needs --http ADDR:PORT");
-    } else if (reason && address_parse(options->http_text, &parts, &fault) == GOSSIP_OK &&
+    if (is_open && !text) {
+        command_line_refuse(line, "--%s-open needs --%s ADDR:PORT", name, name);
+    } else if (reason && address_parse(text, &parts, &fault) == GOSSIP_OK &&
                parts.host != ADDRESS_HOST_NAME) {
-        if (!options->is_http_open)
-            command_line_refuse(line, "--http \"%s\": %s; or allow that with --http-open",
-                                options->http_text, reason);
-        memcpy(options->http.ip, parts.ip, sizeof(parts.ip));
-        options->http.port = parts.port;
+        if (!is_open)
+            command_line_refuse(line, "--%s \"%s\": %s; or allow that with --%s-open", name, text,
+                                reason, name);
+        memcpy(ret_address->ip, parts.ip, sizeof(parts.ip));
+        ret_address->port = parts.port;
         if (parts.host == ADDRESS_HOST_EMPTY && access("/proc/net/if_inet6", F_OK) != 0)
-            options->http.ip[10] = options->http.ip[11] = 0xff;
+            ret_address->ip[10] = ret_address->ip[11] = 0xff;
     } else if (reason) {
-        command_line_refuse(line, "--http \"%s\": %s", options->http_text, reason);
+        command_line_refuse(line, "--%s \"%s\": %s", name, text, reason);
     }
-    options->has_http = options->http_text != NULL;
     return !line->ended;
+}
+
+static bool read_ports(struct command_line *line, struct node_options *options)
+{
+    options->has_http = options->http_text != NULL;
+    if (options->api_text && !options->api_tokens)
+        command_line_refuse(line, "--api serves nobody without a token: add --api-tokens FILE");
+    else if (options->api_tokens && !options->api_text)
+        command_line_refuse(line, "--api-tokens needs --api ADDR:PORT");
+    return !line->ended &&
+           read_port(line, "http", options->http_text, options->is_http_open, &options->http) &&
+           read_port(line, "api", options->api_text, options->is_api_open, &options->api);
 }
 
 /* A port alone, :PORT and localhost:PORT mean 127.0.0.1. */
@@ -221,7 +232,7 @@ static bool check_options(struct command_line *line, struct node_options *option
         command_line_refuse(line, "no directory: name the node's with --dir D");
     else if (line->is_of_program && (line->given >> ROW_CHECK & 1))
         command_line_refuse(line, "--check is only for the command");
-    if (!command_line_check(line, 0, 0) || !read_http(line, options) || !check_page(line, options))
+    if (!command_line_check(line, 0, 0) || !read_ports(line, options) || !check_page(line, options))
         return false;
     if (!options->listen && !line->is_of_program)
         options->listen = DEFAULT_LISTEN;
@@ -446,6 +457,24 @@ const struct command_option node_option_table[] = {
      .value = "DIR",
      .offers = OFFER_FILE,
      .text = "the same, and that group can also publish, put and delete"},
+    {.name = "api",
+     OPTION_TEXT(struct node_options, api_text),
+     .since = 6,
+     .value = "ADDR:PORT",
+     .text = "serve what --readers and --writers serve on a TCP port of loopback, to clients that "
+             "show a token; with port 0 the system chooses"},
+    {.name = "api-tokens",
+     OPTION_TEXT(struct node_options, api_tokens),
+     .since = 6,
+     .value = "FILE",
+     .offers = OFFER_FILE,
+     .text = "the tokens of --api, as lines `TOKEN read` or `TOKEN write [PREFIX...]`. Every token "
+             "reads every key. A change of the file takes effect without a restart"},
+    {.name = "api-open",
+     OPTION_FLAG(struct node_options, is_api_open),
+     .since = 6,
+     .text = "allow --api on an address that other machines reach. The node speaks no TLS, so "
+             "tokens and values cross that network unencrypted"},
     {.name = "http",
      OPTION_TEXT(struct node_options, http_text),
      .value = "ADDR:PORT",

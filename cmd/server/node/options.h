@@ -32,6 +32,10 @@ struct node_options {
     bool is_http_open;
     bool has_http;
     struct gossip_address http; /* The address for /healthz, /readyz and /metrics. */
+    const char *api_text;       /* NULL: no port serves the API. */
+    const char *api_tokens;
+    bool is_api_open;
+    struct gossip_address api;
     bool has_page;
     struct gossip_address page;
     const char *page_hosts[PAGE_HOSTS_MAX + 1]; /* NULL ends the list. */

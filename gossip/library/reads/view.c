@@ -395,6 +395,25 @@ int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
     return 1;
 }
 
+bool gossip_view_has(const struct gossip_view *view, struct gossip_dot dot)
+{
+    return view->phase == PHASE_CURRENT && dot.seq > 0 &&
+           cursor_has_passed(&view->reader->cursor, dot);
+}
+
+int host_view_clock(const struct gossip_view *view, struct gossip_vclock *ret_clock)
+{
+    const struct cursor *cursor = &view->reader->cursor;
+    int error = GOSSIP_OK;
+
+    gossip_vclock_clear(ret_clock);
+    for (size_t i = 0; i < cursor->count && error >= 0; i++) {
+        if (cursor->passed[i].seq > 0)
+            error = gossip_vclock_raise(ret_clock, (uint32_t)i, cursor->passed[i].seq);
+    }
+    return error;
+}
+
 bool host_view_skip(struct gossip_view *view)
 {
     uint64_t last = view->reader->gossip->node->delivery;

@@ -1,0 +1,27 @@
+/*
+ * Reaches a node at its port of --api. A verb then has a URL in place of a directory, and takes its
+ * token from the environment, because every user of a machine can read command lines.
+ */
+#ifndef CMD_REMOTE_H
+#define CMD_REMOTE_H
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+
+/* A verb that waits for such a node tries so often. */
+enum { REMOTE_RETRY_MS = 200 };
+
+/* Whether path is a URL, and no directory. */
+bool remote_is_url(const char *path);
+
+/* Checks that a URL is http://HOST:PORT, and complains otherwise. */
+enum exit_code remote_check(const char *url);
+
+/* Connects, and adds the headers Host and Authorization to ret_headers. Returns EXIT_NO_NODE,
+ * without an error message, if nothing answers there. */
+enum exit_code remote_connect(const char *url, int *ret_socket, struct text *ret_headers);
+
+/* Says that nothing answers. */
+void remote_complain_of_absence(const char *url);
+
+#endif

@@ -1,0 +1,364 @@
+#include "cmd/server/api/tokens.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cmd/base/exit.h"
+#include "cmd/base/now.h"
+#include "gossip/base/crypto.h"
+#include "gossip/base/typed.h"
+#include "store/directory.h"
+
+enum {
+    TOKEN_SIZE_MIN = 32,
+    TOKEN_SIZE_MAX = 512,
+    PERMITS_MAX = 1024, /* Each request is compared with all of them. */
+    FILE_MAX = 1 << 20,
+    LOOK_MS = 250,
+    /* A file's times are coarse, so a second change may leave them as they are. We read a file
+     * again until it is so old. */
+    SETTLED_MS = 2000,
+    FAULT_SIZE = 192,
+};
+
+#define BLANKS " \t\r"
+
+struct permits {
+    struct permit *items;
+    size_t count;
+    uint8_t hash[GOSSIP_HASH_SIZE]; /* Of the file. */
+};
+
+struct tokens {
+    char *path;
+    struct permits permits;
+    struct stat status; /* At the last reading; all zero if there was no file. */
+    bool is_settled;
+    uint64_t looked_ms;
+    uint64_t read_ms;
+    char fault[FAULT_SIZE];
+};
+
+static void hash_of(const char *domain, const void *data, size_t size,
+                    uint8_t ret_hash[GOSSIP_HASH_SIZE])
+{
+    gossip_crypto_sodium()->hash(
+        ret_hash, (const struct gossip_piece[]){{domain, strlen(domain) + 1}, {data, size}}, 2);
+}
+
+static void identify(const char *token, size_t size, uint8_t ret_id[GOSSIP_HASH_SIZE])
+{
+    hash_of("gossip/api-token/1", token, size, ret_id);
+}
+
+static const struct permit *find(const struct permits *permits, const uint8_t id[GOSSIP_HASH_SIZE])
+{
+    const struct permit *found = NULL;
+
+    for (size_t i = 0; i < permits->count; i++)
+        if (gossip_equal(permits->items[i].id, id, GOSSIP_HASH_SIZE))
+            found = &permits->items[i];
+    return found;
+}
+
+static void clear_permits(struct permits *permits)
+{
+    for (size_t i = 0; i < permits->count; i++)
+        free(permits->items[i].prefixes);
+    free(permits->items);
+    *permits = (struct permits){0};
+}
+
+/* A comment after the rights begins with a # that stands alone. If any word with a # began one,
+ * the prefix "#news/" would vanish, and its token could write every key. */
+static char *next_word(char **rest)
+{
+    char *word = strtok_r(NULL, BLANKS, rest);
+
+    return word && strcmp(word, "#") != 0 ? word : NULL;
+}
+
+/* These two return what is wrong, or NULL. */
+static const char *add_prefix(struct permit *permit, const char *word)
+{
+    struct write_limit limit;
+    struct write_limit *prefixes;
+    const char *fault = limit_read(word, &limit);
+
+    if (!permit->may_write)
+        return "a token that reads takes no prefix, because every token reads every key";
+    if (fault || !*limit.prefix)
+        return "a prefix has up to 45 bytes of UTF-8 and ends with a separator, as in flag/; * is "
+               "no wildcard";
+    prefixes = realloc(permit->prefixes, (permit->prefix_count + 1) * sizeof(limit));
+    if (!prefixes)
+        return strerror(ENOMEM);
+    permit->prefixes = prefixes;
+    prefixes[permit->prefix_count++] = limit;
+    return NULL;
+}
+
+static const char *add_line(struct permits *permits, char *line)
+{
+    char *rest;
+    const char *token = strtok_r(line, BLANKS, &rest);
+    const char *fault = NULL;
+    struct permit permit = {0};
+    struct permit *items;
+    const char *word;
+
+    if (!token || *token == '#')
+        return NULL;
+    for (const char *at = token; *at; at++)
+        if (*at <= ' ' || *at > '~')
+            return "a token has only printable characters of ASCII";
+    if (strlen(token) < TOKEN_SIZE_MIN || strlen(token) > TOKEN_SIZE_MAX)
+        return "a line begins with a token of 32 to 512 characters";
+    word = next_word(&rest);
+    if (!word || (strcmp(word, "read") != 0 && strcmp(word, "write") != 0))
+        return "after the token comes the word read or write";
+    permit.may_write = *word == 'w';
+    identify(token, strlen(token), permit.id);
+    if (find(permits, permit.id))
+        return "an earlier line has the same token; put all its prefixes on one line";
+    if (permits->count == PERMITS_MAX)
+        return "there are more than 1024 tokens";
+    items = realloc(permits->items, (permits->count + 1) * sizeof(permit));
+    if (!items)
+        return strerror(ENOMEM);
+    while (!fault && (word = next_word(&rest)) != NULL)
+        fault = add_prefix(&permit, word);
+    permits->items = items;
+    items[permits->count++] = permit;
+    return fault;
+}
+
+static int refuse(int error, const char *fault, char ret_fault[FAULT_SIZE])
+{
+    snprintf(ret_fault, FAULT_SIZE, "%s", fault);
+    return error;
+}
+
+/* text has room for one more byte. */
+static int parse(char *text, size_t size, struct permits *permits, char ret_fault[FAULT_SIZE])
+{
+    char *rest = text + typed_mark_size(text, size);
+
+    if (memchr(text, '\0', size))
+        return refuse(GOSSIP_ERR_INVALID, "it has zero bytes; save it as UTF-8", ret_fault);
+    hash_of("gossip/api-tokens/1", text, size, permits->hash);
+    text[size] = '\0';
+    for (size_t number = 1; rest; number++) {
+        const char *fault = add_line(permits, strsep(&rest, "\n"));
+
+        if (fault) {
+            snprintf(ret_fault, FAULT_SIZE, "line %zu: %s", number, fault);
+            return GOSSIP_ERR_INVALID;
+        }
+    }
+    return GOSSIP_OK;
+}
+
+static int read_open(int file, const struct stat *status, struct permits *permits,
+                     char ret_fault[FAULT_SIZE])
+{
+    size_t size = (size_t)status->st_size;
+    ssize_t count;
+    char *text;
+    int error;
+
+    if (!S_ISREG(status->st_mode) || status->st_size > FILE_MAX)
+        return refuse(GOSSIP_ERR_INVALID, "it is no regular file of at most 1 MiB", ret_fault);
+    text = malloc(size + 1);
+    if (!text)
+        return refuse(GOSSIP_ERR_NOMEM, strerror(ENOMEM), ret_fault);
+    count = read(file, text, size + 1);
+    if (count == (ssize_t)size)
+        error = parse(text, size, permits, ret_fault);
+    else
+        error = refuse(GOSSIP_ERR_IO, count < 0 ? strerror(errno) : "it changed while it was read",
+                       ret_fault);
+    gossip_wipe(text, size + 1);
+    free(text);
+    /* A file without tokens revokes all, whatever its mode. */
+    if (error == GOSSIP_OK && permits->count > 0 &&
+        (status->st_mode & (S_IROTH | S_IWOTH | S_IWGRP)))
+        return refuse(GOSSIP_ERR_PERMISSION,
+                      "everybody can read it, or others than its owner can write it; give it the "
+                      "mode 600 or 640",
+                      ret_fault);
+    return error;
+}
+
+/* NOT_FOUND if there is no file. The caller clears permits in any case. */
+static int read_file(struct tokens *tokens, struct permits *permits, char ret_fault[FAULT_SIZE])
+{
+    int file = open(tokens->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    int error;
+
+    tokens->read_ms = now_ms();
+    if (file >= 0 && fstat(file, &tokens->status) == 0) {
+        error = read_open(file, &tokens->status, permits, ret_fault);
+    } else {
+        error = refuse(errno == ENOENT || errno == ENOTDIR ? GOSSIP_ERR_NOT_FOUND
+                       : errno == EACCES                   ? GOSSIP_ERR_PERMISSION
+                                                           : GOSSIP_ERR_IO,
+                       strerror(errno), ret_fault);
+        if (stat(tokens->path, &tokens->status) < 0)
+            tokens->status = (struct stat){0};
+    }
+    if (file >= 0)
+        close(file);
+    /* A fault may pass without a change of the file, as a lack of descriptors does. */
+    tokens->is_settled = (error == GOSSIP_OK || error == GOSSIP_ERR_NOT_FOUND) &&
+                         (uint64_t)tokens->status.st_ctime * 1000 + SETTLED_MS < now_wall_ms();
+    return error;
+}
+
+int tokens_open(const char *path, struct tokens **ret_tokens)
+{
+    struct tokens *tokens = calloc(1, sizeof(*tokens));
+    char fault[FAULT_SIZE];
+    int error;
+
+    if (tokens && (tokens->path = file_anchor(file_system_real(), path)) != NULL)
+        error = read_file(tokens, &tokens->permits, fault);
+    else
+        error = refuse(GOSSIP_ERR_NOMEM, strerror(ENOMEM), fault);
+    if (error < 0) {
+        complain("--api-tokens %s: %s%s", path, fault,
+                 error == GOSSIP_ERR_NOT_FOUND ? "; make it, with a line such as `TOKEN read`"
+                                               : "");
+        tokens_close(tokens);
+        return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_INVALID : error;
+    }
+    *ret_tokens = tokens;
+    return GOSSIP_OK;
+}
+
+void tokens_close(struct tokens *tokens)
+{
+    if (!tokens)
+        return;
+    clear_permits(&tokens->permits);
+    free(tokens->path);
+    free(tokens);
+}
+
+/* The time of the last change of status covers the contents, the mode and the owner. */
+static bool may_have_changed(struct tokens *tokens)
+{
+    const struct stat *before = &tokens->status;
+    uint64_t now = now_ms();
+    struct stat status;
+
+    if (now == tokens->looked_ms)
+        return false;
+    tokens->looked_ms = now;
+    if (stat(tokens->path, &status) < 0)
+        status = (struct stat){0};
+    return status.st_dev != before->st_dev || status.st_ino != before->st_ino ||
+           status.st_size != before->st_size || status.st_mode != before->st_mode ||
+           status.st_ctim.tv_sec != before->st_ctim.tv_sec ||
+           status.st_ctim.tv_nsec != before->st_ctim.tv_nsec ||
+           (!tokens->is_settled && now >= tokens->read_ms + LOOK_MS);
+}
+
+bool tokens_refresh(struct tokens *tokens, struct log *log)
+{
+    struct permits permits = {0};
+    char fault[FAULT_SIZE] = "";
+    bool is_refused;
+    bool is_news;
+    int error;
+
+    if (!may_have_changed(tokens))
+        return false;
+    error = read_file(tokens, &permits, fault);
+    is_refused = error < 0 && error != GOSSIP_ERR_NOT_FOUND;
+    if (!is_refused)
+        *fault = '\0';
+    is_news =
+        strcmp(fault, tokens->fault) != 0 ||
+        (!is_refused && memcmp(permits.hash, tokens->permits.hash, sizeof(permits.hash)) != 0);
+    memcpy(tokens->fault, fault, sizeof(fault));
+    if (is_news && is_refused) {
+        log_begin(log, MESSAGE_TOKENS_REFUSED);
+        log_add(log, FIELD_FILE, tokens->path);
+        log_add(log, FIELD_REASON, fault);
+        log_add(log, FIELD_NEXT, "correct the file; until then the earlier tokens hold");
+        log_end(log);
+    }
+    if (is_refused || !is_news) {
+        clear_permits(&permits);
+        return false;
+    }
+    clear_permits(&tokens->permits);
+    tokens->permits = permits;
+    log_begin(log, MESSAGE_TOKENS_READ);
+    log_add(log, FIELD_FILE, tokens->path);
+    log_add_number(log, FIELD_COUNT, permits.count);
+    log_end(log);
+    return true;
+}
+
+uint64_t tokens_due_ms(const struct tokens *tokens)
+{
+    return tokens->looked_ms + LOOK_MS;
+}
+
+const char *tokens_fault(const struct tokens *tokens)
+{
+    return tokens && *tokens->fault ? tokens->fault : NULL;
+}
+
+/* RFC 6750, section 2.1. */
+const struct permit *tokens_find(const struct tokens *tokens, const char *authorization)
+{
+    static const char scheme[] = "Bearer ";
+    uint8_t id[GOSSIP_HASH_SIZE];
+    const char *token;
+    size_t size;
+
+    if (!authorization || strncasecmp(authorization, scheme, strlen(scheme)) != 0)
+        return NULL;
+    token = authorization + strlen(scheme);
+    token += strspn(token, BLANKS);
+    for (size = strlen(token); size > 0 && strchr(BLANKS, token[size - 1]); size--)
+        continue;
+    identify(token, size, id);
+    return find(&tokens->permits, id);
+}
+
+const struct permit *tokens_find_id(const struct tokens *tokens, const uint8_t id[GOSSIP_HASH_SIZE])
+{
+    return find(&tokens->permits, id);
+}
+
+bool permit_covers(const struct permit *permit, const char *key)
+{
+    if (!permit || permit->prefix_count == 0)
+        return true;
+    for (size_t i = 0; key && *key && i < permit->prefix_count; i++)
+        if (limit_allows(&permit->prefixes[i], key, strlen(key)))
+            return true;
+    return false;
+}
+
+void permit_scope_once(const struct permit *permit, const void *once, size_t size,
+                       uint8_t ret_once[GOSSIP_HASH_SIZE])
+{
+    static const char domain[] = "gossip/api-once/1";
+
+    gossip_crypto_sodium()->hash(ret_once,
+                                 (const struct gossip_piece[]){{domain, sizeof(domain)},
+                                                               {permit->id, sizeof(permit->id)},
+                                                               {once, size}},
+                                 3);
+}
