@@ -93,10 +93,11 @@ class Bench(unittest.TestCase):
         self.assert_nothing_is_left()
 
     def test_many_values(self) -> None:
-        with self.start("bulk", "wear") as process:
+        with self.start("bulk", "port", "wear") as process:
             tables, errors = process.communicate()
         self.assertEqual(process.returncode, 0, errors)
         self.assertRegex(tables, r"when pruned, ms +\d")
+        self.assertRegex(tables, r"(?s)over --api.*\d")
         self.assert_nothing_is_left()
 
     def test_everyday_work_against_another_build(self) -> None:

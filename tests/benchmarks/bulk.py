@@ -6,12 +6,13 @@ import json
 import os
 import re
 import socket
+import statistics
 import subprocess
 import time
 from pathlib import Path
 
-from cluster import MANY, Cluster, Gossip
-from place import CannotRun, Failure, end_with_parent
+from cluster import MANY, Cluster, Gossip, run
+from place import LOOPBACK, CannotRun, Failure, end_with_parent, free_port
 
 PAUSE_SECONDS = 0.01
 PERIOD_MS = 50  # In place of a second, so that two puts a period take less time.
@@ -37,6 +38,22 @@ def batches(nodes: Gossip, keys: int, time_ms: int) -> tuple[float, float]:
     batched = nodes.load("fill", 1, keys // 2, keys // 2, 0)["per_second"]
     gets = nodes.gets(keys, time_ms)
     return batched / singly, nodes.load("gets", 1, 0, keys, time_ms)["per_second"] / gets
+
+
+def gets_by_port(node: Gossip, keys: int, time_ms: int) -> list[float]:
+    """Starts the node. Returns the gets a second over its socket and over --api, and the median of
+    their ratios. The two take short turns, so that a busy machine slows both alike."""
+    port, tokens = free_port(), node.directory / "tokens"
+    tokens.touch(0o600)
+    tokens.write_text("benchmark" * 4 + " read\n", encoding="ascii")
+    node.node_options = "--api", f"{LOOPBACK}:{port}", "--api-tokens", str(tokens)
+    node.start()
+    node.load("fill", 1, 0, keys, 0)
+    node.gets(keys, time_ms)
+    turns = [[json.loads(run(node.programs / "benchmark_load", "gossip", address, "get", MANY, 0, keys, time_ms // 2,
+                             directory=node.directory))["per_second"] for address in (node.address(0), port)]
+             for _ in range(7)]
+    return [*map(statistics.median, zip(*turns)), statistics.median(tcp / unix for unix, tcp in turns)]
 
 
 def view_ms(nodes: Cluster, keys: int, work: str = "list") -> float:

@@ -123,7 +123,8 @@ static void dial(const struct load *load, const char *address, unsigned number, 
     bool is_local = strchr(address, '/') != NULL;
 
     *link = (struct link){.descriptor = socket(is_local ? AF_UNIX : AF_INET, SOCK_STREAM, 0),
-                          .id = (unsigned)getpid() * CLIENTS_MAX + number};
+                          .id = (unsigned)getpid() * CLIENTS_MAX + number,
+                          .is_tcp = !is_local};
     snprintf(local.sun_path, sizeof(local.sun_path), "%s", address);
     need(link->descriptor >= 0 &&
              setsockopt(link->descriptor, SOL_SOCKET, SO_RCVTIMEO,

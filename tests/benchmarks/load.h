@@ -13,6 +13,7 @@ enum { KEY_SIZE = 16, VALUE_SIZE = 200 };
 struct link {
     int descriptor;
     unsigned id;
+    bool is_tcp;
     struct text out;
     struct text in; /* From at on it is not parsed yet. */
     size_t at;

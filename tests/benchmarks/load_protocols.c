@@ -40,7 +40,10 @@ static void gossip_get(struct link *link, const char *key)
 {
     text_add(&link->out, "GET /v1/value?key=");
     text_add(&link->out, key);
-    text_add(&link->out, " HTTP/1.1\r\nHost: n\r\nAccept: text/plain\r\n\r\n");
+    text_add(&link->out, " HTTP/1.1\r\nHost: n\r\nAccept: text/plain\r\n");
+    if (link->is_tcp) /* The token of bulk.py. */
+        text_add(&link->out, "Authorization: Bearer benchmarkbenchmarkbenchmarkbenchmark\r\n");
+    text_add(&link->out, "\r\n");
 }
 
 static void gossip_watch(struct link *link)

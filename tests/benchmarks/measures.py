@@ -119,6 +119,11 @@ PARTS = {
         Column("pruning beside 100 puts/s", "% of the rate of putting"),
         Column("a put meanwhile: p99", "ms"),
     ]),
+    "port": Part(f"Gets of {cluster.MANY} clients", [
+        Column("over the socket", "gets/s"),
+        Column("over --api", "gets/s"),
+        Column("their ratio", "times"),
+    ]),
     "wear": Part("Written for a put of 13 bytes", [
         Column("usually", "kB"),
         Column("with --keep", "kB"),
@@ -274,6 +279,11 @@ def of_everyday(kind: type[cluster.Cluster], **packages: str) -> Callable[[Conte
                 figures |= work(nodes, context.sizes.shared_keys)
         return [figures.get(name) for name in EVERYDAY_COLUMNS]
     return measure
+
+
+def gossip_port(context: Context) -> Figures:
+    with cluster.Gossip(context.programs, context.place("one"), 1) as node:
+        return [*bulk.gets_by_port(node, context.sizes.shared_keys, context.sizes.work_ms)]
 
 
 def gossip_bulk(context: Context) -> Figures:
@@ -482,6 +492,7 @@ MEASURES = [
             "signatures"),
     Measure("bulk", GOSSIP, gossip_bulk, "one order of all writes"),
     Measure("bulk", "etcd", etcd_bulk, "signatures"),
+    Measure("port", GOSSIP, gossip_port),
     Measure("wear", GOSSIP, gossip_wear),
     Measure("slow-disk", GOSSIP, of_slow_disk(cluster.Gossip), "one order of all writes"),
     Measure("slow-disk", "etcd", of_slow_disk(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
