@@ -705,6 +705,21 @@ static void add_stamps(const struct subject *subject, struct text *ret_text)
     text_add(ret_text, ", which was set back, so this node's events come last in the log\n");
 }
 
+static void add_rare_steps(const struct subject *subject, struct text *ret_text)
+{
+    const char *label = "rarely";
+    bool has[PROBLEMS];
+
+    problems_look(subject, has);
+    for (const char *at = ALONE_RARELY; has[PROBLEM_ALONE] && *at; label = "") {
+        size_t size = strcspn(at, "\n") + 1;
+
+        colour_add_label(ret_text, subject->colour, label);
+        text_add_bytes(ret_text, at, size);
+        at += size;
+    }
+}
+
 static void add_process(const struct subject *subject, struct text *ret_text)
 {
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "none: not running";
@@ -790,6 +805,7 @@ void plain_status(const struct subject *subject, struct text *ret_text)
     add_peers(subject, ret_text);
     add_progress(subject, ret_text);
     warnings_add_lines(subject, LABEL_WIDTH, ret_text);
+    add_rare_steps(subject, ret_text);
     add_home(subject, ret_text);
     plain_retention(subject, ret_text);
     add_identity(subject, &self, &stats, ret_text);

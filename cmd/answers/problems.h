@@ -31,6 +31,13 @@ enum problem_kind {
     PROBLEMS,
 };
 
+/* The rare causes of PROBLEM_ALONE, of which a node has no evidence. `status` lists them apart from
+ * the likely step, in lines of their own. */
+#define ALONE_RARELY                                                                               \
+    "if addresses have changed, name a member with --join, or use --lan at all nodes\n"            \
+    "if another node shows this one as left, remove it there\n"                                    \
+    "if a restore here or there has undone `gossip renew cluster`, repeat that\n"
+
 /* Adds the word, a colon and the sentence of a problem. */
 void problem_text(enum problem_kind kind, struct text *ret_text);
 

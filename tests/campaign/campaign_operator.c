@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/problems.h"
 #include "gossip/library/service.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
@@ -198,8 +199,11 @@ static bool dismiss(struct campaign *campaign, unsigned node)
 static bool is_advised(struct world *world, unsigned node, const char *advice)
 {
     struct text reason = {0};
-    bool is = !world_is_healthy(world, node, &reason) && strstr(reason.data, advice) != NULL;
+    bool is = !world_is_healthy(world, node, &reason);
 
+    if (is && strstr(reason.data, "alone: ") != NULL)
+        text_add(&reason, ALONE_RARELY); /* As `gossip status` does. */
+    is = is && strstr(reason.data, advice) != NULL;
     text_clear(&reason);
     return is;
 }
