@@ -97,10 +97,11 @@ int node_files_open(const char *path, const char *next, struct complaint *compla
     if (errno != ENOENT)
         return complaint_of_errno(complaint, "cannot open the directory", path, next);
     if (strstr(path, "://") != NULL)
-        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
-                             "%s is a URL, but this needs the node's directory; a URL serves only "
-                             "to read and write, so do this on the node's machine, as with ssh",
-                             path);
+        return complaint_set(
+            complaint, GOSSIP_ERR_NOT_FOUND,
+            "%s is a URL, but this needs the node's directory; only reads and writes take "
+            "http://HOST:PORT, so do other work on the node's machine, as with ssh",
+            path);
     return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                          "there is no directory %s; `gossip init --dir %s` makes one", path,
                          shell_word(path).text);

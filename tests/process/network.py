@@ -307,7 +307,8 @@ class NetworkTest(unittest.TestCase):
         with socket.socket(socket.AF_UNIX) as old:
             old.bind(mounted + "/api.sock")
         for verb in ["status"], ["put", "k", "v"], ["get", "k"]:
-            for path, advice in (mounted, "mount its directory"), ("http://127.0.0.1:9", "takes a directory"):
+            for path, advice in (mounted, "mount its directory"), ("http://127.0.0.1:9", "needs a token"), \
+                                ("tcp://127.0.0.1:9", "http://HOST:PORT"):
                 said = subprocess.run([GOSSIP, *verb, "--dir", path], text=True, capture_output=True,
                                       timeout=PATIENCE, check=False).stderr
                 self.assertIn(advice, said)
