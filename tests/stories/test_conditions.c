@@ -107,16 +107,16 @@ LONG_STORY(condition_waits_while_values_come, 2)
 static void cut_off_node_ends_each_wait(struct story *story)
 {
     static const struct {
-        bool complete;
         uint64_t timeout_ms;
         uint64_t end_ms;
         int error;
+        bool complete;
     } rows[] = {
-        {false, 0, ALONE_MS, GOSSIP_OK},
-        {false, 30000, ALONE_MS, GOSSIP_OK},
-        {false, 2000, 2000, GOSSIP_ERR_NOT_FOUND},
-        {true, 0, STALL_MS, GOSSIP_ERR_NOT_FOUND},
-        {true, 90000, 90000, GOSSIP_ERR_NOT_FOUND},
+        {0, ALONE_MS, GOSSIP_OK, false},
+        {30000, ALONE_MS, GOSSIP_OK, false},
+        {2000, 2000, GOSSIP_ERR_NOT_FOUND, false},
+        {0, STALL_MS, GOSSIP_ERR_NOT_FOUND, true},
+        {90000, 90000, GOSSIP_ERR_NOT_FOUND, true},
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

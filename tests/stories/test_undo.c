@@ -115,7 +115,8 @@ static void drop_unseen(const struct question *question, const struct undo_step 
             (wrong == NULL || wrong->seq < writes->events[i]->seq))
             wrong = writes->events[i];
     }
-    for (size_t i = 0; i < writes->count; i++) {
+    assert_non_null(wrong);
+    for (size_t i = 0; wrong != NULL && i < writes->count; i++) {
         const struct history_event *event = writes->events[i];
 
         if (has_dot(question->world, question->node, event, step->same))
