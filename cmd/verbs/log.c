@@ -179,6 +179,7 @@ const struct command command_log = {
     .usage =
         "[--dir D] [--since TIME] [--author A]... [--before EVENT] [--after EVENT]\n"
         "           [--concurrent-with EVENT] [--key PREFIX] [--limit N] [--all] [--contested]\n"
+        "           [--complete [--timeout TIME]]\n"
         "           [--former | --short] [--json | --svg | --shiviz | --dot | --perfetto | --csv]",
     .text =
         "Shows all events, each after everything that could have caused it. Nodes with the same\n"
