@@ -773,6 +773,12 @@ static void judge_end(struct campaign *campaign)
         access_require_thrift(campaign);
         world_examine(world);
     }
+    if (world_is_sound(world) && plan->options.seed % 4 == 1 && !plan->has_access) {
+        campaign->coverage.cut_off_by_copies += health_hide_copy(campaign);
+        end_faults(world);
+        require_agreement(campaign);
+        world_examine(world);
+    }
 }
 
 /* At the nodes that have joined or restarted since the last action. */
@@ -1037,6 +1043,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(world.clones, "fault: clones");
     COUNT(world.short_cursors, "short cursors tried");
     COUNT(world.put_away, "clones put away");
+    COUNT(cut_off_by_copies, "peers that a hidden copy has taken from its original");
     COUNT(world.flips, "fault: files with wrong bits");
     COUNT(world.flips_harmless, "of those, without effect");
     COUNT(world.flips_set_back, "of those, an earlier commit");

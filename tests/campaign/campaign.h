@@ -54,6 +54,7 @@ struct campaign_coverage {
         held_back; /* Runs in which a condition has waited for values that were on their way. */
     uint64_t node_keys;
     uint64_t cluster_keys;
+    uint64_t cut_off_by_copies;
     uint64_t forwarders;          /* Chosen while the faults lasted. */
     uint64_t forwarders_replaced; /* Of those: in the place of another one, */
     uint64_t forwarders_lying;    /* and the rogue. */

@@ -1,12 +1,40 @@
 #include "tests/campaign/campaign_health.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/sim/world/world_state.h"
+#include "gossip/base/least.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
+#include "tests/campaign/campaign_state.h"
 
-enum { HOUR_MS = 3600000 };
+enum {
+    HOUR_MS = 3600000,
+    UNANSWERED_PERIODS = 30,
+    UNANSWERED_LEAST_MS = 30000,
+    /* The original asks again only after its next welcome, and we look only now and then. */
+    SLACK_PERIODS = 10,
+    LOOKS_A_PERIOD = 2,
+};
+
+static bool names_a_double(struct gossip *gossip)
+{
+    for (size_t i = 0; i < gossip_peer_count(gossip); i++)
+        if (host_symptoms(gossip, i).cut_off_at != NULL)
+            return true;
+    return false;
+}
+
+static void require_no_double(struct world *world)
+{
+    for (unsigned i = 0; i < world_nodes(world) && world->stats.clones == 0; i++)
+        if (world->rogue == NULL && world_takes_part(world, i) &&
+            names_a_double(world_gossip(world, i)))
+            checker_report(world_checker(world), INVARIANT_HEALTH,
+                           "n%u says that a member runs twice, and none does", i + 1);
+}
 
 /* What node says of other; -1: nothing. A rogue can claim anything, and a clone speaks for its
  * original. */
@@ -36,6 +64,7 @@ void health_run(struct world *world, uint64_t ms)
     for (unsigned i = 0; i < count; i++)
         was_down[i] = world_state(world, i) == WORLD_DOWN;
     world_run(world, ms);
+    require_no_double(world);
     for (unsigned i = 0; i < count * count && ms >= HOUR_MS && world_is_sound(world); i++) {
         unsigned node = i / count;
         unsigned other = i % count;
@@ -65,4 +94,108 @@ void health_require_sound(struct world *world)
             checker_report(world_checker(world), INVARIANT_HEALTH,
                            "n%u judges n%u as %d, and all is sound", node + 1, other + 1, said);
     }
+}
+
+/* What the original has shown of one peer, by gossip_peer(). */
+struct seen {
+    uint64_t answered;
+    uint64_t exchanges;
+    uint64_t
+        since_ms; /* Since when it has asked without a pause, and got no answer; 0: it has not. */
+    uint64_t asked_ms;
+    bool is_cut_off;
+};
+
+/* Whether the peer is alive, and has left exchanges unanswered for longer than a node may hide. */
+static bool is_overdue(struct world *world, const struct gossip_peer *peer, uint64_t period_ms,
+                       struct seen *seen)
+{
+    uint64_t now_ms = world_now(world);
+
+    if (peer->answered != seen->answered || now_ms - seen->asked_ms > SLACK_PERIODS * period_ms / 2)
+        seen->since_ms = 0;
+    if (peer->answered == seen->answered && peer->exchanges != seen->exchanges) {
+        seen->since_ms = seen->since_ms == 0 ? now_ms : seen->since_ms;
+        seen->asked_ms = now_ms;
+    }
+    seen->answered = peer->answered;
+    seen->exchanges = peer->exchanges;
+    return peer->state == GOSSIP_PEER_ALIVE && seen->since_ms != 0 &&
+           now_ms - seen->since_ms >= most(UNANSWERED_PERIODS * period_ms, UNANSWERED_LEAST_MS) +
+                                          SLACK_PERIODS * period_ms;
+}
+
+static void require_told(struct world *world, unsigned original, size_t index,
+                         const struct gossip_peer *peer)
+{
+    struct gossip_health health = {.size = sizeof(health)};
+
+    if (gossip_health(world_gossip(world, original), index, &health) == GOSSIP_OK &&
+        health.progress != GOSSIP_PROGRESS_STUCK)
+        checker_report(world_checker(world), INVARIANT_HEALTH,
+                       "n%u shows %s as alive, which answers no exchange, and reports no problem",
+                       original + 1, peer->name);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        if (world_takes_part(world, i) &&
+            memcmp(world_identity(world, i)->key, peer->key, GOSSIP_KEY_SIZE) == 0 &&
+            !names_a_double(world_gossip(world, i)))
+            checker_report(world_checker(world), INVARIANT_HEALTH,
+                           "n%u has cut n%u off, and does not say that it runs twice", i + 1,
+                           original + 1);
+}
+
+static unsigned watch_original(struct world *world, unsigned original)
+{
+    uint64_t period_ms = host_period_ms(world_gossip(world, original));
+    uint64_t end_ms =
+        world_now(world) + 3 * most(UNANSWERED_PERIODS * period_ms, UNANSWERED_LEAST_MS);
+    size_t count = gossip_peer_count(world_gossip(world, original));
+    struct seen *seen = calloc(count + 1, sizeof(*seen));
+    struct gossip_peer peer;
+    unsigned cut_off = 0;
+
+    if (seen == NULL)
+        abort();
+    while (world_now(world) < end_ms && world_is_sound(world) &&
+           world_takes_part(world, original)) {
+        for (size_t i = 0;
+             i < count && gossip_peer(world_gossip(world, original), i, &peer) == GOSSIP_OK; i++) {
+            if (!is_overdue(world, &peer, period_ms, &seen[i]))
+                continue;
+            require_told(world, original, i, &peer);
+            cut_off += !seen[i].is_cut_off;
+            seen[i].is_cut_off = true;
+        }
+        world_run(world, most(period_ms / LOOKS_A_PERIOD, 1));
+    }
+    free(seen);
+    return cut_off;
+}
+
+unsigned health_hide_copy(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+    unsigned original = (unsigned)(campaign->plan->options.seed / 4 % world_nodes(world));
+    unsigned cut_off = 0;
+    unsigned copy;
+
+    if (world->rogue != NULL || !world_takes_part(world, original) || world_members_up(world) < 2)
+        return 0;
+    world_stop(world, original);
+    copy = operator_set_up(campaign, world_clone(world, original));
+    world_start(world, original);
+    if (copy == UINT_MAX)
+        return 0;
+    campaign->nodes[copy].was_ready = campaign->nodes[original].was_ready;
+    world_cut(world, original, copy);
+    world_cut(world, copy, original);
+    world_run(world, UNANSWERED_LEAST_MS);
+    world_start(world, copy);
+    world_run(world, UNANSWERED_LEAST_MS / 10);
+    if (world_takes_part(world, original)) {
+        (void)world_publish(world, original, "cut off", strlen("cut off"));
+        cut_off = watch_original(world, original);
+    }
+    world_put_copies_away(world);
+    return cut_off;
 }

@@ -7,10 +7,17 @@
 #include "cmd/sim/world/world.h"
 
 /* Lets time pass. If that is an hour, each node must then call the members unheard that were down
- * or split off all the time. */
+ * or split off all the time. Without a copy, no node may ever say that a member runs twice. */
 void health_run(struct world *world, uint64_t ms);
 
 /* The nodes agree and are quiet: none may report trouble with itself or a member that is up. */
 void health_require_sound(struct world *world);
+
+/* The nodes agree. Starts a copy of one that cannot hear its original, and lets the original write.
+ * A peer that the original shows as alive, and that answers none of its exchanges, must be a
+ * problem there, and must say that the member runs twice. Then puts the copy away. Returns how many
+ * such peers there were. */
+struct campaign;
+unsigned health_hide_copy(struct campaign *campaign);
 
 #endif
