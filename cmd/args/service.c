@@ -27,6 +27,18 @@ const char *service_name(const char *path)
                : NULL;
 }
 
+const char *service_start_command(const char *path)
+{
+    static char command[sizeof(struct shell_word) + 32];
+
+    if (service_name(path))
+        snprintf(command, sizeof(command), "sudo systemctl start gossip@%s",
+                 shell_word(service_name(path)).text);
+    else
+        snprintf(command, sizeof(command), "gossip node --dir %s", shell_word(path).text);
+    return command;
+}
+
 /* Looks for the files prefix NAME suffix. */
 static void find_names(const char *prefix, const char *suffix, struct services *services)
 {
@@ -90,9 +102,8 @@ static void refuse(struct command_line *line, const struct services *services)
     const char *verb = line->command->name;
 
     if (strcmp(verb, "node") == 0)
-        complain("node: this machine's node in %s is a service; `sudo systemctl start gossip@%s` "
-                 "starts it",
-                 services->first, service_name(services->first));
+        complain("node: this machine's node in %s is a service; `%s` starts it", services->first,
+                 service_start_command(services->first));
     else
         complain("%s: %s; to use %s, add --dir %s%s", verb,
                  services->count > 1 ? "this machine's nodes are services"

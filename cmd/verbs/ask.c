@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/args/service.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/now.h"
 #include "cmd/base/output.h"
@@ -498,9 +499,9 @@ __attribute__((noinline)) static void complain_of_no_socket(const struct directo
                  "`gossip wait --dir %s up`" LINK_SERVER,
                  pid, path, shell_word(path).text);
     else
-        complain("no node is running on %s; start it with `gossip node --dir %s --listen "
-                 "ADDR:PORT`, or if it is just starting, wait for it: `gossip wait --dir %s up`",
-                 path, shell_word(path).text, shell_word(path).text);
+        complain("no node is running on %s; start it with `%s`, or if it is just starting, wait "
+                 "for it: `gossip wait --dir %s up`",
+                 path, service_start_command(path), shell_word(path).text);
 }
 
 static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cmd/server/api/api.h"
+#include "cmd/args/service.h"
 #include "cmd/base/now.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/client/client.h"
@@ -630,9 +631,9 @@ static enum exit_code run_watch(struct watch *watch)
                    node_files_are_shared(watch->directory.descriptor)) {
             complain("no node is running on %s; wait for it with --reconnect", path);
         } else if (!met && !watch->reconnects) {
-            complain("no node is running on %s; start it with `gossip node --dir %s --listen "
-                     "ADDR:PORT`, or wait for it with --reconnect",
-                     path, shell_word(path).text);
+            complain(
+                "no node is running on %s; start it with `%s`, or wait for it with --reconnect",
+                path, service_start_command(path));
         } else if (!met) {
             complain("no node is running on %s; this waits for it to start", path);
             met = true;

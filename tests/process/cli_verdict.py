@@ -112,14 +112,16 @@ class Machine(CommandFixture):
             cp $G /var/lib/g; wants=/etc/systemd/system/multi-user.target.wants
             mount -t tmpfs -o mode=755 none /etc; mkdir -p $wants; touch $wants/gossip@office.service
             try setpriv --reuid 4242 /var/lib/g status
-            try $G init --name home; try $G clock""", self.root)
+            try $G init --name home; try $G clock
+            $G stop --dir /var/lib/gossip/office >/dev/null; try $G status --dir /var/lib/gossip/office""", self.root)
         answers = re.findall(r"(?s)(.*?)= (\d+)\n", said)
-        self.assertEqual([int(code) for _, code in answers], [OK] + [NO_NODE] * 5 + [OK] * 2, said)
+        self.assertEqual([int(code) for _, code in answers], [OK] + [NO_NODE] * 5 + [OK] * 2 + [NO_NODE], said)
         self.assertEqual(answers[0][0].strip(), "2.50")
         for text, _ in answers[1:]:
             self.assertIn("/var/lib/gossip/office", text)
             self.assertNotIn("gossip init", text)
-        self.assertIn("systemctl start gossip@office", answers[4][0])
+        for text, _ in answers[4], answers[8]:
+            self.assertIn("`sudo systemctl start gossip@office`", text)
         self.assertIn("sudo", answers[5][0])
 
 
