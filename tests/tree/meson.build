@@ -19,7 +19,7 @@ scripts = {
   'pages_sessions': {'file': 'pages.py', 'args': [gossip_command, pages, 'Sessions'], 'alone': true,
     'quick': true},
   'prerequisites': {'args': [], 'suites': ['structure']},
-  'service': {'args': [gossip_command, tree], 'timeout': 600, 'sanitized': false},
+  'readme_to_service': {'args': [gossip_command, tree], 'timeout': 600, 'sanitized': false},
   'two_machines': {'args': [gossip_command, tree / 'README.md', tree / 'docs/tutorials/cluster.md'],
     'quick': true},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Types the README and then the beginning of service.md, and reboots the office under a real systemd.
 
-usage: service.py GOSSIP ROOT
+usage: readme_to_service.py GOSSIP ROOT
 
 systemd-nspawn boots the office from this machine's /usr, with an empty /etc, /var and /usr/local.
 The reader is root there, with a home of its own and a `sudo` that only changes HOME.
@@ -108,13 +108,20 @@ def status_of(machine: two_machines.Machine, sudo: str = "sudo") -> dict[str, An
 
 def follow(undo: contextlib.ExitStack) -> None:
     machines = two_machines.connect(undo)
-    office = Office(machines["office"], undo)
-    machines["office"] = office.boot()
+    try:
+        office = Office(machines["office"], undo)
+        machines["office"] = office.boot()
+    except (OSError, AssertionError) as error:  # Nothing of ours has run yet.
+        print(f"skipped: systemd does not boot here: {error}")
+        sys.exit(77)
     two_machines.follow(ROOT / "README.md", machines)
     machines["office"].type("gossip wait clock shop:2")
     before = status_of(machines["office"], sudo="")
     two_machines.follow(ROOT / "docs/how-to/service.md", machines)
 
+    # A shutdown stops all processes for a moment. nsenter would then stop itself, and hold it up.
+    print("exit", file=machines["office"].shell.stdin, flush=True)
+    os.waitid(os.P_PID, machines["office"].shell.pid, os.WEXITED | os.WNOWAIT)
     office.end(signal.SIGRTMIN + 4)  # Asks systemd to power off.
     machines["office"] = office.boot()
     event = machines["shop"].type("gossip put stock/pen 10")[0]
