@@ -105,6 +105,12 @@ int gossip_udp_open(const char *listen, char *ret_explanation, size_t size,
 int gossip_udp_resolve(const char *text, struct gossip_address *ret_addresses, size_t capacity,
                        char *ret_explanation, size_t size);
 
+/* Removes those addresses at which this UDP transport itself listens, and returns how many are
+ * left. A peer may name one of them: each machine with Docker has the same address, for example. If
+ * the transport listens on all addresses, loopback and link-local ones may stay. */
+size_t gossip_udp_drop_own(struct gossip_transport *transport, struct gossip_address *addresses,
+                           size_t count);
+
 /* Longest text of an address, with its final NUL: "[v6]:65535". */
 enum { GOSSIP_ADDRESS_TEXT_MAX = 56 };
 

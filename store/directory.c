@@ -403,7 +403,12 @@ static int open_network(struct opening *opening, struct gossip_directory *direct
     error = join_inviter(opening, directory->store);
     if (error == GOSSIP_OK)
         error = find_ways(opening);
-    return error < 0 ? error : gossip_udp_open(options->listen, text, size, &directory->transport);
+    if (error == GOSSIP_OK)
+        error = gossip_udp_open(options->listen, text, size, &directory->transport);
+    if (error == GOSSIP_OK && opening->way_count > 0)
+        opening->way_count =
+            gossip_udp_drop_own(directory->transport, opening->ways, opening->way_count);
+    return error;
 }
 
 static int create_node(struct opening *opening, struct gossip_directory *directory)

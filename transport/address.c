@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <assert.h>
+#include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -267,4 +268,66 @@ int address_from_socket(const union socket_address *socket_address, size_t size,
         return GOSSIP_OK;
     }
     return GOSSIP_ERR_INVALID;
+}
+
+static size_t list_family(const struct ifaddrs *item, sa_family_t family,
+                          struct gossip_address *ret_addresses, size_t capacity)
+{
+    size_t size = family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    size_t count = 0;
+
+    for (; item && count < capacity; item = item->ifa_next) {
+        struct gossip_address *address = &ret_addresses[count];
+        union socket_address copy;
+
+        if (!item->ifa_addr || item->ifa_addr->sa_family != family || !(item->ifa_flags & IFF_UP))
+            continue;
+        memcpy(&copy, item->ifa_addr, size);
+        count += address_from_socket(&copy, size, address) == GOSSIP_OK &&
+                 !address_is_loopback(address) && !address_is_link_local(address);
+    }
+    return count;
+}
+
+size_t address_list_own(const struct gossip_address *bound, struct gossip_address *ret_addresses,
+                        size_t capacity)
+{
+    static const struct gossip_address loopback = {{[10] = 0xff, [11] = 0xff, 127, 0, 0, 1}};
+    static const uint8_t zeros[16];
+    bool is_ipv4 = address_is_ipv4(bound);
+    struct ifaddrs *all;
+    size_t count = 0;
+
+    if (is_ipv4 ? memcmp(bound->ip + 12, zeros, 4) != 0 : memcmp(bound->ip, zeros, 16) != 0) {
+        ret_addresses[0] = *bound;
+        return 1;
+    }
+    if (getifaddrs(&all) == 0) {
+        /* Leave room for one address of IPv6. */
+        count = list_family(all, AF_INET, ret_addresses, capacity - !is_ipv4);
+        if (!is_ipv4)
+            count += list_family(all, AF_INET6, ret_addresses + count, capacity - count);
+        freeifaddrs(all);
+    }
+    if (count == 0)
+        ret_addresses[count++] = loopback;
+    for (size_t i = 0; i < count; i++)
+        ret_addresses[i].port = bound->port;
+    return count;
+}
+
+size_t address_drop_among(struct gossip_address *addresses, size_t count,
+                          const struct gossip_address *others, size_t other_count)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        size_t other = 0;
+
+        while (other < other_count && !address_equal(&addresses[i], &others[other]))
+            other++;
+        if (other == other_count)
+            addresses[kept++] = addresses[i];
+    }
+    return kept;
 }

@@ -1,5 +1,6 @@
 /*
- * Converts addresses between text, struct gossip_address and socket addresses.
+ * Converts addresses between text, struct gossip_address and socket addresses, and lists this
+ * machine's own.
  */
 #ifndef TRANSPORT_ADDRESS_H
 #define TRANSPORT_ADDRESS_H
@@ -47,6 +48,17 @@ bool address_is_loopback(const struct gossip_address *address);
 
 /* Whether address is in fe80::/10. Such an address has a meaning only on one network interface. */
 bool address_is_link_local(const struct gossip_address *address);
+
+enum { OWN_ADDRESSES_MAX = 64 }; /* As many as callers ask for. */
+
+/* Finds where others reach a socket with this address. For all addresses, these are the machine's
+ * own, IPv4 first; loopback only if there is no other. Returns how many, at least 1. */
+size_t address_list_own(const struct gossip_address *bound, struct gossip_address *ret_addresses,
+                        size_t capacity);
+
+/* Removes those addresses that are among others. Returns how many are left. */
+size_t address_drop_among(struct gossip_address *addresses, size_t count,
+                          const struct gossip_address *others, size_t other_count);
 
 union socket_address {
     struct sockaddr any;

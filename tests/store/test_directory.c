@@ -381,7 +381,7 @@ static void test_invited_node_joins_its_inviter(void **state)
     is_refused("b", OPTIONS(.listen = ANY_PORT), GOSSIP_ERR_INVALID, "nonsense");
 }
 
-/* Nobody answers at the address that admitted it. */
+/* Nobody answers at the address that admitted it, and another one is its own. */
 static void test_invited_node_tries_other_ways(void **state)
 {
     struct gossip_directory *inviter = opened("a", OPTIONS(.listen = ANY_PORT));
@@ -389,14 +389,18 @@ static void test_invited_node_tries_other_ways(void **state)
     struct gossip_peer peer = {0};
     struct gossip_directory *guest;
     struct gossip_address address;
+    struct gossip_stats stats;
     char command[128];
+    char own[32];
 
     (void)state;
     transport->ops->address(transport, &address);
+    snprintf(own, sizeof(own), "127.0.0.2:%u", address.port);
     snprintf(command, sizeof(command),
-             "printf '127.0.0.1:9\\nnonsense\\n127.0.0.1:%u\\n' >b/inviter", address.port);
+             "printf '127.0.0.1:9\\nnonsense\\n%s\\n127.0.0.1:%u\\n' >b/inviter", own,
+             address.port);
     shell(command);
-    guest = opened("b", OPTIONS(.listen = ANY_PORT));
+    guest = opened("b", OPTIONS(.listen = own));
     assert_int_equal(gossip_join_count(gossip_directory_node(guest)), 1);
     for (int turns = 0; peer.state != GOSSIP_PEER_ALIVE; turns++) {
         struct gossip *nodes[] = {gossip_directory_node(guest), gossip_directory_node(inviter)};
@@ -409,6 +413,8 @@ static void test_invited_node_tries_other_ways(void **state)
         assert_int_equal(gossip_run(nodes[1]), GOSSIP_OK);
         (void)gossip_peer(nodes[0], 0, &peer);
     }
+    gossip_stats(gossip_directory_node(guest), &stats);
+    assert_int_equal(stats.datagrams[GOSSIP_DATAGRAM_MISDIRECTED], 0);
     gossip_directory_close(guest);
     gossip_directory_close(inviter);
 }

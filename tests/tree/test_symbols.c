@@ -174,6 +174,7 @@ static const struct symbol {
     SYMBOL(gossip_timeout_ms),
     SYMBOL(gossip_token),
     SYMBOL(gossip_transport_close),
+    SYMBOL(gossip_udp_drop_own),
     SYMBOL(gossip_udp_open),
     SYMBOL(gossip_udp_resolve),
     SYMBOL(gossip_values_close),

@@ -14,14 +14,13 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
 #include "cmd/server/node/inviter.h"
-#include "cmd/server/node/own_addresses.h"
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/datagram.h"
 #include "gossip/membership.h"
 #include "transport/address.h"
 
-enum { FOR_MS = 3600 * 1000, OWN_ADDRESSES_MAX = 64, NAMED_ADDRESSES_MAX = 10, NOTICE_SIZE = 400 };
+enum { FOR_MS = 3600 * 1000, NAMED_ADDRESSES_MAX = 10, NOTICE_SIZE = 400 };
 
 /* Returns NULL if it has answered with an error. */
 static struct invite_book *book_of(const struct api *api, struct api_response *response)
@@ -201,7 +200,7 @@ static void find_addresses(struct gossip_transport *transport, const char *liste
     size_t size = 0;
 
     transport->ops->address(transport, &bound);
-    count = own_addresses_of(&bound, addresses, OWN_ADDRESSES_MAX);
+    count = address_list_own(&bound, addresses, OWN_ADDRESSES_MAX);
     if (address_is_link_local(&addresses[0]) ||
         (address_is_loopback(&addresses[0]) && !address_is_loopback(&bound)))
         text_add(

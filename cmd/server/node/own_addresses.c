@@ -3,15 +3,10 @@
 #include <errno.h>
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
-#include <net/if.h>
 #include <netinet/in.h>
 #include <stddef.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include "gossip/gossip.h"
-#include "transport/address.h"
 
 /* The hash FNV-1a. */
 static uint64_t digest_of(const void *data, size_t size)
@@ -89,50 +84,4 @@ bool own_addresses_changed(struct own_addresses *addresses)
         return false;
     addresses->digest = digest;
     return true;
-}
-
-static size_t list_family(const struct ifaddrs *item, sa_family_t family,
-                          struct gossip_address *ret_addresses, size_t capacity)
-{
-    size_t size = family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
-    size_t count = 0;
-
-    for (; item && count < capacity; item = item->ifa_next) {
-        struct gossip_address *address = &ret_addresses[count];
-        union socket_address copy;
-
-        if (!item->ifa_addr || item->ifa_addr->sa_family != family || !(item->ifa_flags & IFF_UP))
-            continue;
-        memcpy(&copy, item->ifa_addr, size);
-        count += address_from_socket(&copy, size, address) == GOSSIP_OK &&
-                 !address_is_loopback(address) && !address_is_link_local(address);
-    }
-    return count;
-}
-
-size_t own_addresses_of(const struct gossip_address *bound, struct gossip_address *ret_addresses,
-                        size_t capacity)
-{
-    static const struct gossip_address loopback = {{[10] = 0xff, [11] = 0xff, 127, 0, 0, 1}};
-    static const uint8_t zeros[16];
-    bool is_ipv4 = address_is_ipv4(bound);
-    struct ifaddrs *all;
-    size_t count = 0;
-
-    if (is_ipv4 ? memcmp(bound->ip + 12, zeros, 4) != 0 : memcmp(bound->ip, zeros, 16) != 0) {
-        ret_addresses[0] = *bound;
-        return 1;
-    }
-    if (getifaddrs(&all) == 0) {
-        /* Leave room for one address of IPv6. */
-        count = list_family(all, AF_INET, ret_addresses, capacity - !is_ipv4);
-        if (!is_ipv4)
-            count += list_family(all, AF_INET6, ret_addresses + count, capacity - count);
-        freeifaddrs(all);
-    }
-    if (count == 0)
-        ret_addresses[count++] = loopback;
-    for (size_t i = 0; i < count; i++)
-        ret_addresses[i].port = bound->port;
-    return count;
 }

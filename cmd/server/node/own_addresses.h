@@ -6,10 +6,7 @@
 #define CMD_OWN_ADDRESSES_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include "gossip/transport.h"
 
 struct own_addresses {
     int events; /* Readable if addresses may have changed; -1: the system does not tell. */
@@ -22,10 +19,5 @@ void own_addresses_close(struct own_addresses *addresses);
 
 /* Whether the addresses have changed since the last call or since own_addresses_open(). */
 bool own_addresses_changed(struct own_addresses *addresses);
-
-/* Finds where others reach a socket with this address. For all addresses, these are the machine's
- * own, IPv4 first; loopback only if there is no other. Returns how many, at least 1. */
-size_t own_addresses_of(const struct gossip_address *bound, struct gossip_address *ret_addresses,
-                        size_t capacity);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "cmd/base/exit.h"
 #include "cmd/server/node/own_addresses.h"
+#include "transport/address.h"
 
 struct machine {
     struct surroundings base;
@@ -51,7 +52,7 @@ int surroundings_open(struct surroundings **ret_around)
         *ret_around = &machine->base;
         machine->base = (struct surroundings){
             gossip_system_time(), epoll_create1(EPOLL_CLOEXEC), ask, take, await, has_moved,
-            own_addresses_of};
+            address_list_own};
         own_addresses_open(&machine->own);
         error = machine->base.poll_fd < 0 ? GOSSIP_ERR_IO : resolver_open(&machine->resolver);
     }

@@ -20,7 +20,7 @@ struct surroundings {
 
     bool (*has_moved)(struct surroundings *around); /* As own_addresses_changed(). */
 
-    /* As own_addresses_of(). */
+    /* As address_list_own(). */
     size_t (*list_own)(const struct gossip_address *bound, struct gossip_address *ret_addresses,
                        size_t capacity);
 };

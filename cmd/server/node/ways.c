@@ -5,7 +5,6 @@
 
 #include "cmd/base/now.h"
 #include "gossip/base/least.h"
-#include "gossip/format/datagram.h"
 #include "gossip/library/host.h"
 #include "transport/address.h"
 
@@ -13,7 +12,6 @@ enum {
     /* The pause before a look-up doubles from the first time to the second. */
     LOOKUP_MS = 1000,
     LOOKUP_MAX_MS = 60000,
-    OWN_MAX = 64,
 };
 
 struct way_finder {
@@ -66,27 +64,18 @@ void way_finder_note_move(struct way_finder *finder)
     finder->is_seeking = false;
 }
 
-static bool is_among(const struct gossip_address *address, const struct gossip_address *others,
-                     size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (address_equal(address, &others[i]))
-            return true;
-    return false;
-}
-
 /* Leaves out this node's own addresses: each machine with Docker has the same one, for example. */
 static int hand_over(struct way_finder *finder, struct gossip *gossip,
                      struct gossip_transport *transport)
 {
     const struct inviter_file *file = finder->file;
-    struct gossip_address own[OWN_MAX];
+    struct gossip_address own[OWN_ADDRESSES_MAX];
     struct gossip_address bound;
     size_t own_count;
     size_t count = 0;
 
     transport->ops->address(transport, &bound);
-    own_count = finder->around->list_own(&bound, own, OWN_MAX);
+    own_count = finder->around->list_own(&bound, own, OWN_ADDRESSES_MAX);
     for (size_t i = 0; i < file->count; i++) {
         const struct gossip_address *found = finder->names[i].addresses;
         size_t found_count = finder->names[i].count;
@@ -97,9 +86,9 @@ static int hand_over(struct way_finder *finder, struct gossip *gossip,
             found_count = 1;
         }
         for (size_t j = 0; j < found_count; j++)
-            if (!is_among(&found[j], own, own_count))
-                finder->all[count++] = found[j];
+            finder->all[count++] = found[j];
     }
+    count = address_drop_among(finder->all, count, own, own_count);
     return ways_set(gossip, file->has_key ? file->key : NULL, finder->all, count);
 }
 
