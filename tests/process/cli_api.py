@@ -216,7 +216,7 @@ class ConnectionsTest(SidecarFixture):
         for header in b"Content-Length: 65537", b"Transfer-Encoding: chunked", b"Content-Length: 1\r\nExpect: 100-continue":
             connection = self.dial(b"PUT /v1/value?key=k HTTP/1.1\r\nHost: n\r\n%b\r\n\r\n" % header)
             self.assertRegex(connection.makefile("rb").read(), rb"^HTTP/1.1 401")
-        self.assertRegex(self.dial(b"GET / HTTP/1.1\r\nX: " + b"x" * 66000).recv(99), rb"^HTTP/1.1 431")
+        self.assertRegex(self.dial(b"GET / HTTP/1.1\r\nX: " + b"x" * 33000).recv(99), rb"^HTTP/1.1 431")
 
     def test_client_that_goes_frees_its_place(self):
         self.up()
