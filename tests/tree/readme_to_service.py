@@ -61,7 +61,7 @@ class Office:
         self.groups = []
         for line in [] if Path("/run/systemd/system").exists() else Path("/proc/mounts").read_text().splitlines():
             _, place, kind, options = line.split()[:4]
-            if kind == "cgroup2" or "name=systemd" in options:
+            if place.startswith("/sys/") and (kind == "cgroup2" or "name=systemd" in options):
                 self.groups.append(Path(place) / f"gossip-test-{os.getpid()}")
                 self.groups[-1].mkdir()
                 undo.callback(subprocess.run, ["find", self.groups[-1], "-depth", "-type", "d", "-delete"])
