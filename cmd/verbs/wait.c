@@ -143,10 +143,18 @@ static enum exit_code read_token(struct text *ret_token)
     return EXIT_USAGE;
 }
 
+struct wait_options {
+    uint32_t timeout_ms;
+    uint64_t by;
+    bool is_direct;
+    bool is_all;
+};
+
 /* Sends the request. A long token goes into the body. */
 static enum exit_code wait_node(const struct command_line *line, const char *name,
-                                const char *value, uint32_t timeout_ms)
+                                const char *value, const struct wait_options *options)
 {
+    uint32_t timeout_ms = options->timeout_ms;
     bool is_long = value != NULL && strlen(value) > CLIENT_ARGUMENT_MAX;
     struct ask question = {.method = "GET",
                            .path = "/v1/wait",
@@ -164,15 +172,10 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
     } else {
         question.arguments[1].name = name;
         question.arguments[1].value = value;
+        ask_add_number(&question, "all", options->is_all);
     }
     return code != EXIT_OK ? code : ask(&question, line->directory);
 }
-
-struct wait_options {
-    uint32_t timeout_ms;
-    uint64_t by;
-    bool is_direct;
-};
 
 static enum exit_code wait_received(const struct command_line *line, struct wait_options *options)
 {
@@ -201,6 +204,10 @@ static enum exit_code run(struct command_line *line)
     if (!command_line_read(line, &options) || !command_line_check(line, 1, 2))
         return line->code;
     what = line->arguments[0];
+    if (options.is_all && strcmp(what, "in-step") != 0) {
+        command_line_refuse(line, "--all goes with in-step");
+        return line->code;
+    }
     if (line->count == 2 && strcmp(what, "received") == 0)
         return wait_received(line, &options);
     if (options.by > 0 || options.is_direct) {
@@ -212,17 +219,17 @@ static enum exit_code run(struct command_line *line)
         return wait_up(line->directory, options.timeout_ms, line->json);
     if (line->count == 1 && (strcmp(what, "in-step") == 0 || strcmp(what, "caught-up") == 0 ||
                              strcmp(what, "revocations") == 0))
-        return wait_node(line, "for", what, options.timeout_ms);
+        return wait_node(line, "for", what, &options);
     if (line->count == 1 || strcmp(what, "clock") != 0) {
         command_line_refuse(line, "say what to wait for: caught-up, up, in-step, or clock TOKEN; "
                                   "or received EVENT, or revocations");
         return line->code;
     }
     if (strcmp(line->arguments[1], "-") != 0)
-        return wait_node(line, "clock", line->arguments[1], options.timeout_ms);
+        return wait_node(line, "clock", line->arguments[1], &options);
     code = read_token(&token);
     if (code == EXIT_OK)
-        code = wait_node(line, "clock", token.data, options.timeout_ms);
+        code = wait_node(line, "clock", token.data, &options);
     text_clear(&token);
     return code;
 }
@@ -241,6 +248,10 @@ static const struct command_option wait_options[] = {
      OPTION_FLAG(struct wait_options, is_direct),
      .since = 3,
      .text = "for received: count only members that answer this node"},
+    {.name = "all",
+     OPTION_FLAG(struct wait_options, is_all),
+     .since = 6,
+     .text = "for in-step: leave out no member"},
     {.name = NULL},
 };
 
@@ -251,7 +262,7 @@ const struct command command_wait = {
     .words = "up caught-up in-step clock received revocations",
     .summary = "wait until a node is up, in step, or has certain events",
     .usage = "[--dir D] [--timeout TIME] [--json]\n"
-             "                   up | caught-up | in-step | clock TOKEN\n"
+             "                   up | caught-up | in-step [--all] | clock TOKEN\n"
              "                   | received EVENT [--by K] [--direct] | revocations",
     .text =
         "up: waits until a node runs on the directory and answers. The directory need not exist\n"
@@ -266,7 +277,8 @@ const struct command command_wait = {
         "Both first ask the members that this node does not hear, and give them one to three\n"
         "seconds, within the timeout. They leave out those that still do not answer, and name "
         "them\n"
-        "on standard error, or in JSON as `without`.\n"
+        "on standard error, or in JSON as `without`. With --all, in-step leaves out nobody: every\n"
+        "member must answer this node itself, and the timeout names those that do not.\n"
         "\n"
         "clock TOKEN: waits until the node has all events of a token of `gossip clock --token`,\n"
         "from this node or another one. If TOKEN is -, it is read from standard input.\n"
@@ -284,7 +296,7 @@ const struct command command_wait = {
     .options = wait_options,
     .examples = "  gossip node --dir n1 --listen :7001 & gossip wait --dir n1 up\n"
                 "  gossip wait --dir n1 caught-up\n"
-                "  gossip wait --dir n1 in-step\n"
+                "  gossip wait --dir n1 in-step --all\n"
                 "  gossip wait --dir n1 received $(gossip publish --dir n1 paid) --by 2\n"
                 "  gossip wait --dir n2 clock $(gossip clock --dir n1 --token) --timeout 10s\n",
     .run = run,

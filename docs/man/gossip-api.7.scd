@@ -62,7 +62,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	Events as they are delivered, streamed. *after*: a cursor, an event or now; *strict=1*: 410 if later events are pruned; *heartbeat=1*: a line every 15 s, for proxies; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
 
 *GET /v1/wait*
-	Waits *for=caught-up*, *for=in-step*, *for=received* (the event *dot*, *by* so many other members), *for=left*, or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.
+	Waits *for=caught-up*, *for=in-step* (with *all=1*, of every member), *for=received* (the event *dot*, *by* so many other members), *for=left*, or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.
 
 *GET /v1/clock*
 	The node's clock. *token=1*: also as a token, for wait and watch.

@@ -19,6 +19,18 @@ MISSED = 6
 
 
 class AnswersTest(MembersFixture):
+    def test_a_wait_for_all_leaves_out_nobody(self):
+        self.add("b")
+        self.add("c")
+        wait_until(lambda: self.lines("a", "wait", "in-step") == [{"in_step": 2}], "both answer")
+        self.assertEqual(self.lines("a", "wait", "in-step", "--all"), [{"in_step": 2}])
+        self.down("c")
+        self.assertEqual(self.call("a", "wait", "in-step").code, OK)
+        result = self.call("a", "wait", "in-step", "--all", "--timeout", "500ms")
+        self.assertEqual(result.code, TIMED_OUT)
+        self.assertIn("do not answer this node: c", result.err)
+        self.assertIn("--all goes with in-step", self.call("a", "wait", "caught-up", "--all").err)
+
     def test_waits_name_the_members_that_they_leave_out(self):
         self.add("b")
         self.add("c")

@@ -154,6 +154,7 @@ const struct route routes[] = {
                          TEXT("dot", "the event that is to be received"),
                          COUNT("by", "by how many other members (1)"),
                          FLAG("direct", "count no member that only a neighbour reports on"),
+                         FLAG("all", "for in-step: leave out no member"),
                          TIMEOUT("how long to wait (60000)")),
      .answer = "{caught_up:integer,without?:[string]}|{in_step:integer,without?:[string]}|"
 "{confirmed_by:integer}|NodeClock|"

@@ -177,6 +177,32 @@ static void answer_step(const struct subject *subject, const struct api_wait *wa
 static const struct api_condition step_reached = {
     .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
 
+static bool leaves_out_any(const struct subject *subject)
+{
+    return members_next(subject, is_left_out, NULL, &(size_t){0}) != NULL;
+}
+
+static bool are_all_in_step(const struct subject *subject, const struct api_wait *wait)
+{
+    return is_in_step(subject, wait) && !leaves_out_any(subject);
+}
+
+static void explain_all(const struct subject *subject, const struct api_wait *wait,
+                        struct text *ret_text)
+{
+    if (is_in_step(subject, wait))
+        text_add(ret_text, "not in step with all");
+    else
+        explain_step(subject, wait, ret_text);
+    if (!leaves_out_any(subject))
+        return;
+    text_add(ret_text, "; members that do not answer this node: ");
+    members_add_names(subject, is_left_out, NULL, ret_text);
+}
+
+static const struct api_condition all_in_step = {
+    .is_met = are_all_in_step, .answer = answer_step, .explain = explain_all};
+
 /* Whether this node has what the members that answer have. The only member has all. */
 static bool has_all(const struct subject *subject, const struct api_wait *wait)
 {
@@ -311,7 +337,7 @@ static bool is_over(const struct subject *subject, const struct api_wait *wait, 
     if (members == 0 || members != call->members) {
         if (!wait->condition->is_met(subject, wait))
             return false;
-        if (members == 0 || !members_next(subject, is_left_out, NULL, &(size_t){0}))
+        if (members == 0 || !leaves_out_any(subject))
             return true;
         *call = (struct api_call){members, host_call_unheard(subject->gossip)};
     }
@@ -364,6 +390,8 @@ static bool ask_members(const struct subject *subject, const struct api_request 
         return false;
     }
     wait->mark = gossip_catch_up(subject->gossip);
+    if (wait->condition == &all_in_step)
+        host_call_unheard(subject->gossip);
     return true;
 }
 
@@ -376,6 +404,10 @@ static bool read_condition(const struct subject *subject, const struct api_reque
     struct text explanation = {0};
     int error;
 
+    if (api_is_set(request, "all") && (!step || strcmp(step, "in-step") != 0)) {
+        api_answer_error(response, 400, EXIT_USAGE, "all goes with for=in-step", "leave it out");
+        return false;
+    }
     if (step && !api_argument(request, "clock")) {
         if (strcmp(step, "received") == 0)
             return api_await_received(subject, request, wait, response);
@@ -385,7 +417,9 @@ static bool read_condition(const struct subject *subject, const struct api_reque
             api_await_revocations(subject, wait);
             return true;
         }
-        wait->condition = strcmp(step, "caught-up") == 0 ? &caught_up : &step_reached;
+        wait->condition = strcmp(step, "caught-up") == 0 ? &caught_up
+                          : api_is_set(request, "all")   ? &all_in_step
+                                                         : &step_reached;
         if (wait->condition == &caught_up || strcmp(step, "in-step") == 0)
             return ask_members(subject, request, wait, response);
     }
