@@ -1,9 +1,9 @@
 /*
- * Directories: one call starts a node on a directory that `gossip init` has made.
+ * Directories: one call makes the directory of a node, as `gossip init` does, and one starts it.
  *
- * It reads the key, opens the store and a UDP transport, and creates the gossip. For another store
- * or transport, call gossip_create() yourself. The rules of gossip.h about memory and threads hold
- * here too.
+ * The start reads the key, opens the store and a UDP transport, and creates the gossip. For another
+ * store or transport, call gossip_create() yourself. The rules of gossip.h about memory and threads
+ * hold here too.
  */
 #ifndef GOSSIP_DIRECTORY_H
 #define GOSSIP_DIRECTORY_H
@@ -13,6 +13,31 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
+
+/* Set exactly one of founds, cluster and invitation, so that a missing invitation founds nothing.
+ */
+struct gossip_new_node {
+    size_t size; /* sizeof(struct gossip_new_node) */
+    const char *name;
+    bool founds;                          /* Makes a new cluster, and writes cluster.key. */
+    const struct gossip_cluster *cluster; /* Admits the node with this key. */
+    const char *invitation;               /* The line that `gossip invite` has printed. */
+    unsigned rights;                      /* Of enum gossip_right. An invitation brings its own. */
+    uint32_t timeout_ms;                  /* For the inviter's answer; default 10000. */
+};
+
+/*
+ * Makes the directory path with the key and the store of a new node. Its parent must exist. Returns
+ * 1; or 0 if a node is there already, whatever node says. So a program calls it at each start.
+ * Nodes of one cluster need one cluster key: pass each the same result of gossip_cluster_create(),
+ * or read the founder's file cluster.key with gossip_cluster_from_text(). An invitation needs
+ * gossip_directory_create() of server.h.
+ *
+ * On failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, and what to
+ * do next. INVALID, EXISTS (parts of a node are there), PERMISSION, LOCKED, FULL, IO, NOMEM.
+ */
+int gossip_directory_init(const char *path, const struct gossip_new_node *node,
+                          char *ret_explanation, size_t size);
 
 /* A node with the identity, store and transport that were opened for it. */
 struct gossip_directory;

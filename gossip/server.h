@@ -9,28 +9,17 @@
 #ifndef GOSSIP_SERVER_H
 #define GOSSIP_SERVER_H
 
-#include "gossip/gossip.h"
+#include "gossip/directory.h"
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-/* Set exactly one of founds, cluster and invitation, so that a missing invitation founds nothing.
- */
-struct gossip_new_node {
-    size_t size; /* sizeof(struct gossip_new_node) */
-    const char *name;
-    bool founds;                          /* Makes a new cluster, and writes cluster.key. */
-    const struct gossip_cluster *cluster; /* Admits the node with this key. */
-    const char *invitation;               /* The line that `gossip invite` has printed. */
-    unsigned rights;                      /* Of enum gossip_right. An invitation brings its own. */
-    uint32_t timeout_ms;                  /* For the inviter's answer; default 10000. */
-};
-
 /*
- * Makes the directory of a new node, as `gossip init` and `gossip join` do. Returns 1; or 0 if a
- * node is there already, whatever node says. So a service calls it at each start. It blocks while
- * it asks the inviter. If that answer is lost, the next call asks for the same key. Started without
+ * Like gossip_directory_init(), and it also takes an invitation, as `gossip join` does. Returns 1;
+ * or 0 if a node is there already, whatever node says. So a service calls it at each start. It
+ * blocks while it asks the inviter. If that answer is lost, the next call asks for the same key.
+ * Started without
  * --join, the node joins its inviter.
  *
  * On failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, and what to

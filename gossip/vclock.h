@@ -7,6 +7,9 @@
  * clocks of the same authors are compared by a memcmp and a plain loop. A clock owns its memory.
  * A clock of all zero bytes is valid and empty; there is no function to make one.
  *
+ * Those numbers mean something at one node only. So all calls here that take two clocks need both
+ * from the same node.
+ *
  * A call that fails has changed nothing. No function here keeps a pointer it was lent. Any thread
  * may call them, on clocks that no other thread changes meanwhile.
  */
@@ -71,7 +74,9 @@ int gossip_vclock_merge(struct gossip_vclock *clock, const struct gossip_vclock 
 /* Meet: the element-wise minimum, the greatest clock that both cover. Cannot fail. */
 void gossip_vclock_meet(struct gossip_vclock *clock, const struct gossip_vclock *other);
 
-/* EQUAL, BEFORE (a is covered by b and not equal), AFTER or CONCURRENT, in one pass. */
+/* EQUAL, BEFORE (a is covered by b and not equal), AFTER or CONCURRENT, in one pass. Both clocks
+ * must come from one node. Each node numbers the authors in its own way, so equal clocks of two
+ * nodes can look concurrent here: compare those with gossip_clock_compare() of gossip.h. */
 enum gossip_relation gossip_vclock_compare(const struct gossip_vclock *a,
                                            const struct gossip_vclock *b);
 

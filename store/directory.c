@@ -66,6 +66,11 @@ static int no_memory(const char *path, struct complaint *complaint)
 
 /* ---- The steps. ---- */
 
+struct gossip_time *directory_time(void)
+{
+    return gossip_system_time();
+}
+
 /* On btrfs, overwriting a page needs new room, so a full store could not be pruned. New files
  * inherit this flag. The store works without it, as on every other file system that copies on
  * write. */

@@ -21,6 +21,9 @@ int directory_open_store(struct file_system *files, const char *path, const char
 int directory_check_store(const char *path, const struct gossip_identity *identity,
                           struct complaint *complaint);
 
+/* The system's clocks and randomness, for the files of store/, which may not call transport/. */
+struct gossip_time *directory_time(void);
+
 /* Whether the node has met another one. */
 bool directory_has_met(struct gossip_store *store);
 

@@ -161,12 +161,8 @@ int complain_of(int result, const struct complaint *complaint)
 int complain_of_errno(const char *what, const char *path, const char *next)
 {
     struct complaint complaint;
-    int error = complain_of(complaint_of_errno(&complaint, what, path, next), &complaint);
 
-    /* The caller has named this file, so a missing one is a wrong argument. */
-    return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_INVALID
-           : error == GOSSIP_ERR_EXISTS  ? GOSSIP_ERR_IO
-                                         : error;
+    return complain_of(complaint_of_given(&complaint, what, path, next), &complaint);
 }
 
 enum exit_code complain_of_system(const char *what, const char *path, const char *next)
@@ -176,10 +172,8 @@ enum exit_code complain_of_system(const char *what, const char *path, const char
 
 int complain_of_making_key(const char *verb, int error)
 {
-    if (error < 0)
-        complain("%s: cannot make a key: %s; %s", verb, gossip_strerror(error),
-                 error == GOSSIP_ERR_IO ? "the system gives no random numbers: see what refuses "
-                                          "getrandom(), and try again"
-                                        : "free some memory, or raise `ulimit -v`");
-    return error;
+    struct complaint complaint;
+
+    return error < 0 ? complain_of(complaint_of_making_key(&complaint, verb, error), &complaint)
+                     : error;
 }

@@ -3,16 +3,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { NO_REPLACE = 1 }; /* RENAME_NOREPLACE, which musl does not define. */
-
 int kernel_open_process(pid_t pid)
 {
     return (int)syscall(SYS_pidfd_open, pid, 0);
-}
-
-bool kernel_rename_new(int directory, const char *from, const char *to)
-{
-    return syscall(SYS_renameat2, directory, from, directory, to, NO_REPLACE) == 0;
 }
 
 void kernel_close_from(int first)

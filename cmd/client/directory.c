@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/kernel.h"
 #include "gossip/format/identity.h"
+#include "store/base/new_file.h"
 
 static enum exit_code report(int result, const struct complaint *complaint)
 {
@@ -102,98 +102,28 @@ struct file_system *directory_files(const struct directory *directory)
 
 int directory_create(const struct directory *directory, const char *name)
 {
-    int file = openat(directory->descriptor, name,
-                      O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-
-    if (file >= 0)
-        owner_give(file, directory->owner);
-    return file;
+    return new_file_create(directory->descriptor, directory->owner, name);
 }
 
 bool directory_rename(const struct directory *directory, const char *from, const char *to)
 {
-    int at = directory->descriptor;
-    struct stat status;
-
-    if (kernel_rename_new(at, from, to))
-        return true;
-    if (errno != EINVAL && errno != ENOSYS)
-        return false;
-    /* The file system lacks RENAME_NOREPLACE (NFS, many of FUSE, older ones). A link does not
-     * replace a file either. If the process dies between the two calls, both names exist; the next
-     * attempt removes the old one. */
-    if (linkat(at, from, at, to, 0) == 0)
-        return unlinkat(at, from, 0) == 0;
-    if (errno == EEXIST || errno == ENOENT)
-        return false;
-    /* It has no links either, so check and rename in two steps. In between, only another `init` on
-     * the same directory could make the file. */
-    if (fstatat(at, to, &status, AT_SYMLINK_NOFOLLOW) == 0) {
-        errno = EEXIST;
-        return false;
-    }
-    return errno == ENOENT && renameat(at, from, at, to) == 0;
-}
-
-static bool write_all(int descriptor, const char *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t written = write(descriptor, data, size);
-
-        if (written < 0 && errno == EINTR)
-            continue;
-        if (written < 0)
-            return false;
-        data += written;
-        size -= (size_t)written;
-    }
-    return true;
-}
-
-/* Writes NAME.new and renames it. Returns what has failed, or NULL; see errno. */
-static const char *write_file(const struct directory *directory, const char *name, const void *data,
-                              size_t size, bool replaces)
-{
-    int at = directory->descriptor;
-    char temporary[NAME_MAX + sizeof(".new")];
-    bool written;
-    int error;
-    int file;
-
-    snprintf(temporary, sizeof(temporary), "%s.new", name);
-    if (unlinkat(at, temporary, 0) < 0 && errno != ENOENT)
-        return "cannot replace the unfinished";
-    file = directory_create(directory, temporary);
-    if (file < 0)
-        return "cannot create";
-    /* The umask may have removed rights that the owner needs. */
-    written = fchmod(file, 0600) == 0 && write_all(file, data, size) && fsync(file) == 0;
-    if (close(file) == 0 && written &&
-        (replaces ? renameat(at, temporary, at, name) == 0
-                  : directory_rename(directory, temporary, name)) &&
-        file_sync_names(at))
-        return NULL;
-    error = errno;
-    unlinkat(at, temporary, 0);
-    errno = error;
-    return "cannot write";
+    return new_file_rename(directory->descriptor, from, to);
 }
 
 int directory_write(const struct directory *directory, const char *name, const void *data,
                     size_t size)
 {
-    struct file_path path = directory_path(directory, name);
-    const char *failure = write_file(directory, name, data, size, false);
+    struct complaint complaint;
 
-    return failure ? complain_of_errno(failure, path.text,
-                                       "check the disk and who may write there, and try again")
-                   : GOSSIP_OK;
+    return complain_of(new_file_write(directory->descriptor, directory->path, directory->owner,
+                                      name, data, size, &complaint),
+                       &complaint);
 }
 
 bool directory_replace(const struct directory *directory, const char *name, const void *data,
                        size_t size)
 {
-    return write_file(directory, name, data, size, true) == NULL;
+    return new_file_replace(directory->descriptor, directory->owner, name, data, size);
 }
 
 enum exit_code directory_key(const struct directory *directory,

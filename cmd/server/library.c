@@ -13,13 +13,12 @@
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/host.h"
+#include "store/new_directory.h"
 #include "transport/address.h"
 
 enum {
     LINE_SIZE = 2048,
     ARGUMENTS_MAX = 16,
-    /* The struct of the first version ends here. */
-    NEW_NODE_LEAST = offsetof(struct gossip_new_node, timeout_ms) + sizeof(uint32_t),
 };
 
 /* Ends what complain_into(line) has begun. */
@@ -35,25 +34,14 @@ static int explain(int error, char *line, char *ret_explanation, size_t size)
 
 /* ---- Making a node. ---- */
 
-static bool has_node(const char *path)
-{
-    struct directory directory = {.path = path};
-    struct file_path key = directory_path(&directory, DIRECTORY_KEY);
-    struct file_path store = directory_path(&directory, DIRECTORY_STORE);
-
-    return access(key.text, F_OK) == 0 && access(store.text, F_OK) == 0;
-}
-
 /* Returns what is wrong, or NULL. */
 static const char *read_new_node(const struct gossip_new_node *given, struct gossip_new_node *wish,
                                  struct guest *guest)
 {
-    if (!given || !options_read(wish, sizeof(*wish), NEW_NODE_LEAST, given))
-        return "node.size does not fit; set it to sizeof, or use a newer library";
-    if (!wish->name || !name_is_valid(wish->name, strlen(wish->name)))
-        return "a name has 1 to 32 of A-Z a-z 0-9 . _ -";
-    if (wish->founds + (wish->cluster != NULL) + (wish->invitation != NULL) != 1)
-        return "there is no node yet; give exactly one of founds, cluster and invitation";
+    const char *fault = new_directory_read_wish(given, wish);
+
+    if (fault)
+        return fault;
     guest->name = wish->name;
     guest->timeout_ms = wish->timeout_ms > 0 ? wish->timeout_ms : GUEST_TIMEOUT_MS;
     return wish->invitation
@@ -84,7 +72,7 @@ static int make_node(const char *path, const struct gossip_new_node *given)
 int gossip_directory_create(const char *path, const struct gossip_new_node *node,
                             char *ret_explanation, size_t size)
 {
-    bool is_there = path && has_node(path);
+    bool is_there = path && new_directory_has_node(path);
     locale_t before = server_enter();
     char line[LINE_SIZE] = "";
     int error;

@@ -28,7 +28,7 @@ gossip_server_close(server);
 
 Most services need only that, *gossip\_publish\_with* (gossip/values.h) to write, and a view (gossip/view.h) for values or a reader (gossip/reader.h) for events.
 
-A bare node, a *gossip*, serves no socket and starts no thread: see *gossip\_directory\_open* and *gossip\_run*, and link the package *gossip* of pkg-config. To test your program under faults, use gossip/sim.h and the package *gossip-sim*.
+A bare node, a *gossip*, serves no socket and starts no thread: see *gossip\_directory\_init*, *gossip\_directory\_open* and *gossip\_run*, and link the package *gossip* of pkg-config. To test your program under faults, use gossip/sim.h and the package *gossip-sim*.
 
 Calls return GOSSIP\_OK, a count, or a negative error; *gossip\_strerror* has a text for each. Below, errors have no prefix: NOMEM is GOSSIP\_ERR\_NOMEM. One thread at a time may use a gossip; other threads publish through a mailbox (gossip/mailbox.h).
 

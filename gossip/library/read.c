@@ -116,6 +116,49 @@ const struct gossip_vclock *gossip_clock(const struct gossip *gossip)
     return check_readable(gossip) < 0 ? &nothing : &gossip->node->have;
 }
 
+/* Whether clock, which is of node, has seen all of other, which is of other_node: 1 or 0. */
+static int covers_foreign(const struct gossip_node *node, const struct gossip_vclock *clock,
+                          const struct gossip_node *other_node, const struct gossip_vclock *other)
+{
+    bool covers = true;
+
+    for (size_t i = 0; i < other->count; i++) {
+        uint32_t author;
+
+        if (other->authors[i] >= other_node->authors.count)
+            return GOSSIP_ERR_NOT_FOUND;
+        author =
+            authors_find(&node->authors, other_node->authors.items[other->authors[i]]->stored.id);
+        covers = covers && author != NO_AUTHOR &&
+                 gossip_vclock_covers_dot(clock, author, other->counters[i]);
+    }
+    return covers;
+}
+
+int gossip_clock_compare(const struct gossip *a_node, const struct gossip_vclock *a,
+                         const struct gossip *b_node, const struct gossip_vclock *b,
+                         enum gossip_relation *ret_relation)
+{
+    int error = check_readable(a_node);
+    int a_covers;
+    int b_covers;
+
+    if (error < 0 || (error = check_readable(b_node)) < 0)
+        return error;
+    if (memcmp(a_node->node->identity->cluster, b_node->node->identity->cluster, GOSSIP_KEY_SIZE) !=
+        0)
+        return GOSSIP_ERR_FOREIGN;
+    a_covers = covers_foreign(a_node->node, a, b_node->node, b);
+    b_covers = covers_foreign(b_node->node, b, a_node->node, a);
+    if (a_covers < 0 || b_covers < 0)
+        return GOSSIP_ERR_NOT_FOUND;
+    if (a_covers)
+        *ret_relation = b_covers ? GOSSIP_EQUAL : GOSSIP_AFTER;
+    else
+        *ret_relation = b_covers ? GOSSIP_BEFORE : GOSSIP_CONCURRENT;
+    return GOSSIP_OK;
+}
+
 static bool is_delivered(const struct gossip_node *node, struct gossip_dot dot)
 {
     return dot.author < node->authors.count && dot.seq > 0 &&

@@ -48,6 +48,25 @@ int complaint_of_errno(struct complaint *complaint, const char *what, const char
     return complaint_set(complaint, error, "%s %s: %s; %s", what, path, strerror(number), next);
 }
 
+int complaint_of_given(struct complaint *complaint, const char *what, const char *path,
+                       const char *next)
+{
+    int error = complaint_of_errno(complaint, what, path, next);
+
+    return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_INVALID
+           : error == GOSSIP_ERR_EXISTS  ? GOSSIP_ERR_IO
+                                         : error;
+}
+
+int complaint_of_making_key(struct complaint *complaint, const char *verb, int error)
+{
+    return complaint_set(complaint, error, "%s: cannot make a key: %s; %s", verb,
+                         gossip_strerror(error),
+                         error == GOSSIP_ERR_IO ? "the system gives no random numbers: see what "
+                                                  "refuses getrandom(), and try again"
+                                                : "free some memory, or raise `ulimit -v`");
+}
+
 /* Root can read every file. So a user's link must not lead it to a file of somebody else. */
 static int check_link(int at, const char *name, const char *path, const struct stat *target,
                       struct complaint *complaint)

@@ -39,6 +39,13 @@ int complaint_set(struct complaint *complaint, int error, const char *format, ..
 int complaint_of_errno(struct complaint *complaint, const char *what, const char *path,
                        const char *next);
 
+/* The same for a path that the caller has given, so a missing one is INVALID. Never EXISTS. */
+int complaint_of_given(struct complaint *complaint, const char *what, const char *path,
+                       const char *next);
+
+/* Explains an error of making a key, and returns it. verb begins the text. */
+int complaint_of_making_key(struct complaint *complaint, const char *verb, int error);
+
 /* Opens the directory, and returns its descriptor. NOT_FOUND only if nothing is at path. next
  * says what the user can do after another error. */
 int node_files_open(const char *path, const char *next, struct complaint *complaint);

@@ -106,6 +106,99 @@ static void pops(struct gossip_directory *directory, const char *text)
     assert_memory_equal(event.data, text, event.size);
 }
 
+#define WISH(...) (&(struct gossip_new_node){.size = sizeof(struct gossip_new_node), __VA_ARGS__})
+
+static void test_init_makes_a_node_once(void **state)
+{
+    struct gossip_directory *directory;
+
+    (void)state;
+    assert_int_equal(gossip_directory_init("c", WISH(.name = "c", .founds = true), NULL, 0), 1);
+    directory = opened("c", OPTIONS(.listen = ANY_PORT));
+    publish(directory, "a founder does not wait");
+    gossip_directory_close(directory);
+    assert_int_equal(gossip_directory_init("c", WISH(.name = "other"), NULL, 0), 0);
+    shell("\"$GOSSIP\" clock --dir c | grep -qx '{c:1}' && test $(stat -c %a c/node.key) = 600 &&"
+          "\"$GOSSIP\" init --dir d --name d --cluster c/cluster.key >/dev/null");
+}
+
+static void test_init_explains_refusals(void **state)
+{
+    const struct {
+        const char *path;
+        const struct gossip_new_node *wish;
+        int error;
+        const char *words;
+    } cases[] = {
+        {"c", WISH(.name = "c"), GOSSIP_ERR_INVALID, "exactly one of"},
+        {"c", WISH(.name = "c d", .founds = true), GOSSIP_ERR_INVALID, "a name has"},
+        {"c", WISH(.name = "c", .invitation = "x"), GOSSIP_ERR_INVALID, "libgossip-server"},
+        {"c", NULL, GOSSIP_ERR_INVALID, "node.size"},
+        {NULL, WISH(.name = "c", .founds = true), GOSSIP_ERR_INVALID, "path is NULL"},
+        {"c\n/d", WISH(.name = "c", .founds = true), GOSSIP_ERR_INVALID, "its parent"},
+        {"b", WISH(.name = "b", .founds = true), GOSSIP_ERR_EXISTS, "not a complete node"},
+    };
+
+    (void)state;
+    shell("rm b/node.key");
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char line[512] = "";
+        int error = gossip_directory_init(cases[i].path, cases[i].wish, line, sizeof(line));
+
+        if (error != cases[i].error || !strstr(line, cases[i].words) || strchr(line, '\n'))
+            fail_msg("case %zu: %d: %s", i, error, line);
+    }
+    shell("test ! -e c && test -e b/store.db");
+}
+
+static int relation_of(struct gossip_directory *first, struct gossip_directory *second)
+{
+    const struct gossip *a = gossip_directory_node(first);
+    const struct gossip *b = gossip_directory_node(second);
+    enum gossip_relation relation;
+    int error = gossip_clock_compare(a, gossip_clock(a), b, gossip_clock(b), &relation);
+
+    return error < 0 ? error : (int)relation;
+}
+
+static void expect_relations(int of_a_and_b, int of_b_and_a)
+{
+    struct gossip_directory *a = opened("a", NULL);
+    struct gossip_directory *b = opened("b", NULL);
+
+    assert_int_equal(relation_of(a, b), of_a_and_b);
+    assert_int_equal(relation_of(b, a), of_b_and_a);
+    assert_int_equal(relation_of(a, a), GOSSIP_EQUAL);
+    gossip_directory_close(a);
+    gossip_directory_close(b);
+}
+
+static void write_at(const char *path)
+{
+    struct gossip_directory *directory = opened(path, NULL);
+
+    publish(directory, path);
+    gossip_directory_close(directory);
+}
+
+/* Each node has the number 0 for itself, so {a:1} and {b:1} have the same bytes. */
+static void test_clocks_of_two_nodes(void **state)
+{
+    (void)state;
+    expect_relations(GOSSIP_EQUAL, GOSSIP_EQUAL);
+    write_at("a");
+    expect_relations(GOSSIP_AFTER, GOSSIP_BEFORE);
+    write_at("b");
+    expect_relations(GOSSIP_CONCURRENT, GOSSIP_CONCURRENT);
+    write_at("a");
+    shell("\"$GOSSIP\" export --dir a 1 >/dev/null && \"$GOSSIP\" import --dir b 1 >/dev/null");
+    expect_relations(GOSSIP_BEFORE, GOSSIP_AFTER);
+    shell("\"$GOSSIP\" export --dir b 2 >/dev/null && \"$GOSSIP\" import --dir a 2 >/dev/null");
+    expect_relations(GOSSIP_EQUAL, GOSSIP_EQUAL);
+    shell("rm -r b && \"$GOSSIP\" init --dir b --name b >/dev/null");
+    expect_relations(GOSSIP_ERR_FOREIGN, GOSSIP_ERR_FOREIGN);
+}
+
 static const char *address_of(struct gossip_directory *directory)
 {
     static char text[GOSSIP_ADDRESS_TEXT_MAX];
@@ -466,6 +559,9 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         IN_PLACE(test_command_reads_what_a_program_wrote),
+        IN_PLACE(test_init_makes_a_node_once),
+        IN_PLACE(test_init_explains_refusals),
+        IN_PLACE(test_clocks_of_two_nodes),
         IN_PLACE(test_nodes_join),
         IN_PLACE(test_invited_node_joins_its_inviter),
         IN_PLACE(test_invited_node_tries_other_ways),

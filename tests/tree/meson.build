@@ -51,6 +51,7 @@ rules = {
 if not is_sanitized
   rules += {'cplusplus': [libgossip], 'server_symbols': [libgossip_server], 'sim_symbols': [libgossip_sim]}
   scripts += {
+    'first_program': {'args': [tree, libgossip, compiler], 'quick': true},
     'install': {'args': [tree, meson.project_build_root(), compiler], 'timeout': 600},
     'parent': {'args': tree, 'timeout': 600},
   }

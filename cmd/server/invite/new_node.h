@@ -13,8 +13,6 @@ struct new_node {
     struct gossip_identity *identity;
     struct gossip_cluster *cluster; /* To be written too, if the cluster is new; or NULL. */
     struct directory directory;
-    struct file_system_owned files;
-    bool has_made_directory;
     bool has_small_pages;
 };
 
