@@ -117,6 +117,22 @@ test('four machines, two new keys, and one that lags', async ({open}) => {
   assert.equal(await page.locator('#members tr').count(), 3);
 });
 
+test('concurrent puts of a key are shown as a conflict', async ({open}) => {
+  const ada = await start('ada2'), bob = await start('bob2', {join: ada});
+  command('put', 'ada2', '--received-by', '1', 'cart', 'empty');
+  await kill(bob);
+  command('put', 'ada2', 'cart', 'book');
+  await kill(ada);
+  const apart = await launch(gossip, ['node', '--dir', 'bob2', '--listen', `${LOOPBACK}:0`, '--page', `${LOOPBACK}:0`, '--alone-after', '1ms'], 'bob2.log');
+  command('put', 'bob2', 'cart', 'pen');
+  command('put', 'bob2', 'other', 'lamp');
+  await start('ada2', {join: {...apart, name: 'bob2'}});
+  const page = await open(apart.url);
+  await shows(page, '#events', '(conflicts with bob2:1) put cart = book');
+  await shows(page, '#events', '(conflicts with ada2:2) put cart = pen');
+  assert.equal(await page.locator('#events tr', {hasText: 'conflicts'}).count(), 2);
+});
+
 test('text stays text', async ({open}) => {
   const node = await start('__proto__'), markup = '</script><img src=x onerror=alert(1)>&amp;"';
   command('publish', node.name, `${markup}\u202e\x1b`);

@@ -249,6 +249,7 @@ test('the heading speaks of the last heal', async ({open}) => {
                                  ['publish n1\n', /; [\d.]+ m?s later every running node had caught up/]]) {
     await page.goto(pageOf(play('heals.lab', `${twice}${between}at 30s heal\nat 90s expect causal\n`)));
     assert.match(await textOf(page, 'header'), new RegExp(`Healed at 30.000 s${said.source}`));
+    assert.equal(await page.locator('h1 .ok').count() === 0, between.includes('loss'));
   }
 });
 

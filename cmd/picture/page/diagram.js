@@ -170,6 +170,7 @@ class Diagram {
   #drawChoice() {
     this.#redraw(this.pens.choice, pen => {
       drawChoice(pen, this.view, this.chosen, this.second ?? this.pointed?.event);
+      drawDownLabels(pen, this.view);
       if (this.witness) drawWitness(pen, this.view, this.witness);
     });
     this.#placeTip();

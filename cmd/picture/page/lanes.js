@@ -122,9 +122,22 @@ function drawDown(pen, view, y, down) {
   pen.within([from, top, to - from, height], () => pen.lines(hatching, 'down'));
   const ends = [down.from, down.to].filter(time => time < view.picture.end).map(time => view.x(time));
   pen.lines(ends.map(x => [x, top, x, top + height]), 'ink', {width: view.isRoomy ? 1.5 : 1});
+}
+
+// These lie on top of all paths, at the first place in their span where they hide no event.
+function drawDownLabels(pen, view) {
   pen.font(11);
-  const width = pen.widthOf(down.text) + 8;
-  if (width + 12 > to - from || !view.isRoomy) return;
-  pen.boxes([[from + 8, y - 8, width, 16]], 'ground');
-  pen.text(down.text, from + 12, y + 4, 'ink');
+  for (const node of view.isRoomy ? view.rows : []) {
+    const y = view.y(node), dots = node.downs.length > 0 ? view.visible(node.written).map(event => view.x(event.time)) : [];
+    for (const down of node.downs) {
+      const width = pen.widthOf(down.text) + 8, to = Math.min(view.x(down.to), view.right);
+      let left = Math.max(view.x(down.from), view.left) + 12;
+      for (const x of dots) if (x > left - 12 && x < left + width + 12) left = x + 12;
+      if (left + width + 4 > to) continue;
+      pen.opacity = down.from >= node.outAt ? 0.35 : 1;
+      pen.boxes([[left, y - 8, width, 16]], 'ground');
+      pen.text(down.text, left + 4, y + 4, 'ink');
+    }
+  }
+  pen.opacity = 1;
 }

@@ -29,7 +29,9 @@ function neededUntil(event, node) {
 
 function headline(title, picture, verdict, heals) {
   const {checks} = verdict, failed = checks.filter(check => !check.passed).length;
-  const tone = failed ? 'bad' : 'ok';
+  const lacks = verdict.heals?.at(-1)?.agreed === false, hasWarnings = [verdict.warnings ?? []].flat().length > 0;
+  const doubt = failed ? '' : lacks ? ', but events are missing' : hasWarnings ? ', with warnings' : '';
+  const tone = failed ? 'bad' : doubt ? 'doubtful' : 'ok';
   const outcome = failed ? `${failed} of ${counted(checks.length, 'check')} did not pass`
     : checks.length === 1 ? 'its check passed' : `all ${checks.length} checks passed`;
   const sentences = [
@@ -37,7 +39,7 @@ function headline(title, picture, verdict, heals) {
     `in ${seconds(picture.end)} on ${verdict.on}${verdict.on === 'sim' ? `, seed ${verdict.seed}` : ''}.`,
     heals.length > 0 && lastHealInWords(heals, verdict),
   ];
-  return [element('h1', '', element('span', tone, failed ? '✗' : '✓'), ` ${title} `, element('span', tone, outcome)),
+  return [element('h1', '', element('span', tone, failed ? '✗' : doubt ? '!' : '✓'), ` ${title} `, element('span', tone, outcome + doubt)),
           element('p', '', sentences.filter(Boolean).join(' ')),
           ...[verdict.warnings ?? []].flat().map(warning => element('p', 'bad', `Warning: ${warning?.text}: ${warning?.count}.`))];
 }

@@ -59,7 +59,7 @@ static const struct {
              "behind_ms:integer|null,heard_ms:integer|null,shown_as:string}],"
              "authors:[{name:string,id:string,key:string}],"
              "next:integer,sample:boolean,events:[{author:integer,seq:integer,time_ms:integer,"
-             "arrived_ms?:integer,clock:[integer],text:string}]}"},
+             "arrived_ms?:integer,clock:[integer],puts?:string,text:string}]}"},
     {"Proof", "{proof:string,dot:string,key:string,epoch:string,author_id:string,seq:integer,"
               "cut:integer,a:string,b:string,held:string|null,contested:integer}"},
     {"Invitation", "{invitation?:string,address?:string,id:string,state:string,uses:integer,"

@@ -54,15 +54,12 @@ static void add_payload(struct text *text, const struct gossip_event *event)
     text_add(text, size < event->size ? "..." : "");
 }
 
-static int describe(struct gossip *gossip, const struct gossip_event *event, struct text *text)
+/* key is NULL if the event has none. */
+static int describe(const struct gossip_event *event, const char *key, struct text *text)
 {
     const char *kind = event_kind_word(event->kind);
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
-    int has_key = gossip_event_key(gossip, event->dot, key);
 
-    if (has_key < 0)
-        return has_key;
-    if (has_key) {
+    if (key) {
         text_add(text, event->data ? "put " : "delete ");
         text_add_escaped(text, key, strlen(key), TEXT_ESCAPE_TERMINAL);
         text_add(text, event->data ? " = " : "");
@@ -74,7 +71,7 @@ static int describe(struct gossip *gossip, const struct gossip_event *event, str
     return text->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-static void add_json(const struct recent *recent, const struct gossip_event *event,
+static void add_json(const struct recent *recent, const struct gossip_event *event, const char *key,
                      struct recent_event *kept)
 {
     const struct arrival *arrival = find_arrival(recent, event->delivery);
@@ -92,6 +89,8 @@ static void add_json(const struct recent *recent, const struct gossip_event *eve
     for (uint32_t author = 0; entry < clock->count; author++)
         json_put_number(text, NULL, clock->authors[entry] == author ? clock->counters[entry++] : 0);
     json_close_list(text);
+    if (key && event->data)
+        json_put_string(text, "puts", key);
     json_put_bytes(text, "text", kept->text.data, kept->text.size);
     json_close(text);
 }
@@ -107,10 +106,12 @@ static int keep(struct recent *recent, struct gossip *gossip, const struct gossi
     struct recent_event *place = &recent->events[recent->event_count % RECENT_KEPT];
     struct recent_event kept = {
         .delivery = event->delivery, .dot = event->dot, .time_ms = event->time_ms};
-    int error = describe(gossip, event, &kept.text);
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    int has_key = gossip_event_key(gossip, event->dot, key);
+    int error = has_key < 0 ? has_key : describe(event, has_key ? key : NULL, &kept.text);
 
     if (error == GOSSIP_OK)
-        add_json(recent, event, &kept);
+        add_json(recent, event, has_key ? key : NULL, &kept);
     if (error < 0 || kept.json.failed) {
         clear_event(&kept);
         return error < 0 ? error : GOSSIP_ERR_NOMEM;

@@ -78,7 +78,7 @@ class LivePage {
   #advance() {
     if (!this.#isHeld && this.waiting.length > 0) {
       for (const answer of this.waiting.splice(0)) this.timeline.add(answer);
-      showEvents(this.#listed, this.last.time_ms);
+      showEvents(this.#listed.map(event => this.timeline.listed(event)), this.last.time_ms);
       if (this.diagram) this.diagram.refresh();
       else this.#openDiagram();
     }

@@ -105,6 +105,25 @@ class Timeline {
     const event = picture.addEvent({author, seq: told.seq, time, clock, text: told.text, note});
     if (told.arrived_ms && event.node !== this.#self) picture.addDelivery(event, this.#self, arrived);
     this.#addCauses(event, this.#sampledAt === now);
+    if (told.puts !== undefined) this.#addConflicts(Object.assign(event, {puts: told.puts, rivals: []}));
+  }
+
+  // Two concurrent puts of a key both stay, until a later write replaces them.
+  #addConflicts(put) {
+    const puts = this.picture.events.filter(event => event.puts === put.puts && event !== put);
+    const newest = new Map(puts.map(event => [event.author, event]));
+    for (const rival of newest.values()) {
+      if (rival.isBefore(put) || put.isBefore(rival)) continue;
+      for (const [one, other] of [[put, rival], [rival, put]]) {
+        if (one.rivals.push(other.name) === 1) one.note = `${one.note} It conflicts with ${other.name}: neither writer had seen the other put.`.trim();
+      }
+    }
+  }
+
+  // An event for the list of the last ones, which names a conflict before its text.
+  listed(told) {
+    const rivals = this.picture.findNamed(told.name)?.rivals ?? [];
+    return rivals.length ? {...told, text: `(conflicts with ${rivals[0]}${rivals.length > 1 ? ' …' : ''}) ${told.text}`} : told;
   }
 
   // A writer had all events in its event's clock, by then at the latest. Only the direct causes get
