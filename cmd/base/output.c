@@ -8,14 +8,14 @@
 
 #include "cmd/base/ticker.h"
 
-enum exit_code output_create(const char *path, struct output *ret_output)
+static enum exit_code create(const char *path, mode_t mode, struct output *ret_output)
 {
     int file;
 
     *ret_output = (struct output){0};
     if (strcmp(path, "-") == 0)
         return EXIT_OK;
-    file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY, 0600);
+    file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY, mode);
     if (file < 0 && errno == EEXIST) {
         complain("%s exists already, and was left as it is; name another file", path);
         return EXIT_NO;
@@ -24,6 +24,16 @@ enum exit_code output_create(const char *path, struct output *ret_output)
         return complain_of_system("cannot create", path, "check who may write there");
     *ret_output = (struct output){.path = path, .file = file};
     return EXIT_OK;
+}
+
+enum exit_code output_create(const char *path, struct output *ret_output)
+{
+    return create(path, 0600, ret_output);
+}
+
+enum exit_code output_create_shared(const char *path, struct output *ret_output)
+{
+    return create(path, 0666, ret_output);
 }
 
 enum exit_code output_write(struct output *output, const char *data, size_t size)

@@ -20,6 +20,9 @@ struct output {
 /* Creates the file path with mode 0600. EXIT_NO if it exists. "-" is standard output. */
 enum exit_code output_create(const char *path, struct output *ret_output);
 
+/* The same for a file that holds nothing of a user's node: the umask decides its mode. */
+enum exit_code output_create_shared(const char *path, struct output *ret_output);
+
 /* Writes all of data[size]. On failure prints an error and returns EXIT_INPUT_OUTPUT. */
 enum exit_code output_write(struct output *output, const char *data, size_t size);
 

@@ -19,6 +19,7 @@
 #include "cmd/lab/run/ready.h"
 #include "cmd/lab/run/run.h"
 #include "cmd/lab/run/workers.h"
+#include "cmd/sim/script/script_check.h"
 #include "cmd/verbs/lab_report.h"
 
 /* The rows of lab_options. */
@@ -37,6 +38,7 @@ enum {
     ROW_CURVE,
     ROW_JOBS,
     ROW_JUNIT,
+    ROW_STRICT,
     ROW_SHRINK,
     ROW_OUT,
     ROW_ABSENT_AFTER,
@@ -70,6 +72,18 @@ struct lab {
 
 /* ---- Scripts. ---- */
 
+static void warn_of_early_check(const struct script *script, struct text *text)
+{
+    unsigned line = script_find_early_check(script);
+
+    if (line > 0)
+        text_print(
+            text,
+            "warning: the check in line %u does not wait for the `load` or `every` above it, "
+            "so run --strict fails; put `wait TIME` before it, or give it an `at`\n",
+            line);
+}
+
 /* Checks the script with every case of its parameters, and adds a line about each. The largest case
  * decides how many runs are played at once. */
 static enum exit_code check_cases(struct lab *lab, const struct text *source, struct text *text)
@@ -87,6 +101,7 @@ static enum exit_code check_cases(struct lab *lab, const struct text *source, st
             parameters_print(&lab->parameters, false, text);
             text_print(text, ": %u nodes, %zu statements, over after %s at the latest\n",
                        script.node_count, script.count, units_write_exactly(script.end_ms).text);
+            warn_of_early_check(&script, text);
         }
         node_count = script.node_count > node_count ? script.node_count : node_count;
         script_clear(&script);
@@ -165,7 +180,7 @@ static enum exit_code run_new(struct lab *lab, const char *path)
     }
     if (strcmp(path, "-") == 0)
         return output_write(&output, ready->text, ready->size);
-    code = output_create(path, &output);
+    code = output_create_shared(path, &output);
     if (code != EXIT_OK)
         return code;
     code = output_write(&output, ready->text, ready->size);
@@ -452,8 +467,13 @@ static bool is_statement(const char *argument)
 static enum exit_code run_line(struct lab *lab, char **arguments, int count)
 {
     char *line = join(arguments, count);
-    enum exit_code code = hand_ask(&lab->wish, line);
+    char *rest = line + strcspn(line, " \t");
+    /* In quotes or with capitals too, `wait` is no pause here. */
+    bool waits = rest == line + strlen("wait") && strncasecmp(line, "wait", strlen("wait")) == 0;
+    enum exit_code code;
 
+    rest += strspn(rest, " \t");
+    code = waits ? run_wait(lab, &rest, *rest != '\0') : hand_ask(&lab->wish, line);
     free(line);
     return code;
 }
@@ -483,7 +503,7 @@ static const struct {
     [FORM_RUN] = {"run", 1, INT_MAX,
                   OPTION(ON) | OPTION(SEED) | OPTION(SEEDS) | OPTION(SHRINK) | OPTION(OUT) |
                       OPTION(SET) | OPTION(CSV) | OPTION(FIGURE) | OPTION(JOBS) | OPTION(JUNIT) |
-                      FIGURE_OPTIONS,
+                      OPTION(STRICT) | FIGURE_OPTIONS,
                   "files of scripts, or names of ready ones"},
     [FORM_NEW] = {"new", 1, 2, 0, "the name of a ready script, and a file"},
     [FORM_LIST] = {"list", 0, 0, 0, "no argument"},
@@ -693,7 +713,7 @@ static const struct command_option lab_options[] = {
                      .value = "SCALE",
                      .offers = OFFER_WORDS,
                      .words = "linear log",
-                     .text = "linear or log (default: log if the values are crowded)"},
+                     .text = "linear or log (default: the one that makes the line straighter)"},
     [ROW_CURVE] = {.name = "curve",
                    .repeats = true,
                    OPTION_BY(read_curve, struct lab, wish.figure),
@@ -712,6 +732,11 @@ static const struct command_option lab_options[] = {
                    .value = "FILE",
                    .offers = OFFER_FILE,
                    .text = "write a JUnit report, with one test for each script"},
+    [ROW_STRICT] = {.name = "strict",
+                    OPTION_FLAG(struct lab, wish.is_strict),
+                    .since = 6,
+                    .text = "also fail if checks come before the writes, if writes or faults go "
+                            "unchecked, or if a node is left out unasked"},
     [ROW_SHRINK] =
         {.name = "shrink",
          OPTION_FLAG(struct lab, wish.is_shrinking),
@@ -770,14 +795,15 @@ const struct command command_lab = {
     .group = GROUP_LAB,
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
-             "stop start pause resume backup restore clone put delete get prune leave remove evict "
+             "stop start restart pause resume backup restore clone put delete get prune leave "
+             "remove evict "
              "renew admit take-floor config invite gossip reboot nat move name expect "
              "topology every report",
     .summary = "run experiments: crashes, partitions, bad links",
     .usage =
         "run FILE|NAME... [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
         "                      [--set NAME=A,B]... [--figure] [FIGURE OPTION]... [--jobs N]\n"
-        "                      [--junit FILE] [--out DIR] [--json | --csv]\n"
+        "                      [--strict] [--junit FILE] [--out DIR] [--json | --csv]\n"
         "       gossip lab new NAME [FILE]\n"
         "       gossip lab list [--json]\n"
         "       gossip lab check FILE|NAME [--on sim|local|netns] [--set NAME=A,B]... [--figure]\n"
@@ -828,13 +854,13 @@ const struct command command_lab = {
         "`gossip help experiments` shows the language. Put statements with | -> * or \" in '...',\n"
         "because these are also the shell's. docs/reference/lab.md explains expectations and "
         "results.\n",
-    .examples = "  gossip lab run split-crash\n"
+    .examples = "  gossip lab run split-crash --strict\n"
                 "  gossip lab run split-crash --on local\n"
                 "  gossip lab report\n"
                 "  gossip lab new split mine.lab\n"
-                "  gossip lab run mine.lab --seeds 1..100 --shrink\n"
+                "  gossip lab run mine.lab --strict --seeds 1..100 --shrink\n"
                 "  gossip lab run convergence --set loss=0,10,20 --seeds 1..20\n"
-                "  gossip lab run *.lab --seeds 1..100 --junit lab.xml\n"
+                "  gossip lab run *.lab --strict --seeds 1..100 --junit lab.xml\n"
                 "  gossip lab up 3\n"
                 "  gossip lab 'partition n1 | *'\n"
                 "  gossip lab 'publish n1 \"hello\"'\n"

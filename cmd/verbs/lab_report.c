@@ -50,7 +50,7 @@ enum exit_code lab_report(const struct run_wish *wish, enum export_format format
     if (code == EXIT_OK && path == usual && unlink(usual) < 0 && errno != ENOENT)
         code = complain_of_system("cannot replace", usual, "name another file after the directory");
     if (code == EXIT_OK)
-        code = output_create(path, &output);
+        code = output_create_shared(path, &output);
     if (code == EXIT_OK)
         code =
             output_finish(&output, is_page ? write_page(&folder, &output)

@@ -42,7 +42,7 @@ void pace_note_start_of_peer(struct gossip_node *node)
 
 void pace_slow_down(struct gossip_node *node, uint64_t limit_ms)
 {
-    if (node->now_ms < node->pace.alert_ms)
+    if (node->now_ms < node->pace.alert_ms || (node->lasting.without & WITHOUT_SLOWDOWN) != 0)
         return;
     node->pace.interval_ms =
         least(node->pace.interval_ms * 2, most(limit_ms, node->options.period_ms));

@@ -28,7 +28,7 @@
     "evict, renew, admit, take-floor, topology, power-loss, drift, absent-after, restorable, "     \
     "push, "                                                                                       \
     "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, access, "     \
-    "move, name, invite, gossip or expect"
+    "move, name, invite, gossip, restart, wait, slowdown or expect"
 #define QUALITIES "down, up, latency, jitter, loss or queue"
 #define A_LINE                                                                                     \
     "another node, off, a profile (lte, wifi, satellite, 2g, bufferbloat, asymmetric or awful), "  \

@@ -53,6 +53,7 @@ scripts = {
   'lab_netns': {'args': with_scripts, 'depends': service_programs, 'suites': ['long'], 'timeout': 600, 'priority': 10},
   'lab_report': {'args': with_scripts, 'quick': true},
   'lab_shops': {'args': with_scripts, 'timeout': 600, 'sanitized': false, 'less': {'GOSSIP_TEST_SEASON': '2'}},
+  'lab_strict': {'args': with_scripts, 'timeout': 900},
   'lab_studies': {'args': with_scripts, 'timeout': 900},
   'lab_suites': {'args': with_scripts, 'timeout': 600},
   'lab_sweeps': {'args': with_scripts, 'timeout': 600},
@@ -69,7 +70,7 @@ foreach name : ['kills', 'restart', 'restart_with_events', 'restored_backup', 'r
 endforeach
 
 foreach name : ['cli_conditions', 'cli_disk', 'cli_files', 'cli_former', 'cli_service', 'cli_tables', 'exports', 'kills',
-    'lab', 'lab_local', 'lab_netns', 'lab_studies', 'lab_sweeps', 'network']
+    'lab', 'lab_local', 'lab_netns', 'lab_strict', 'lab_studies', 'lab_sweeps', 'network']
   scripts += {name: scripts[name] + {'sanitized': false}}
 endforeach
 

@@ -66,7 +66,7 @@ static bool make_files(struct hand *hand)
     if (results_make(hand->wish->out, "hand", &hand->results) != EXIT_OK)
         return false;
     hand->path = room_print("%s/script.lab", hand->results.directory);
-    hand->file = open(hand->path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
+    hand->file = open(hand->path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0666);
     if (hand->file < 0) {
         complain_of_system("cannot make", hand->path, "name another place with --out");
         return false;

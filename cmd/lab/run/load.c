@@ -74,6 +74,7 @@ enum exit_code run_load(const struct run_wish *wish, const struct text *source,
         text_print(&problem, "%s%s", error, wish->parameters->count > 0 ? "; with" : "");
         parameters_print(wish->parameters, false, &problem);
     } else {
+        ret_script->is_strict = wish->is_strict;
         code = check_used(wish->parameters, ret_script);
     }
     if (code == EXIT_DAMAGED)

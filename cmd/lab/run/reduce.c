@@ -147,7 +147,7 @@ static void settle_times(struct script *script)
             statement->is_relative = false;
             statement->at_ms = now_ms;
         }
-        now_ms += statement->stays_ms;
+        now_ms += statement_lasts_ms(statement);
         if (statement->is_within)
             is_known = false;
     }

@@ -46,6 +46,7 @@ void run_print_command(const struct run_wish *wish, const char *directory, const
     text_add(ret_text, "gossip lab run ");
     text_add_quoted(ret_text, path);
     text_print(ret_text, " --on %s", wish->place->ops->name);
+    text_add(ret_text, wish->is_strict ? " --strict" : "");
     free(path);
 }
 

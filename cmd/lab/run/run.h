@@ -29,6 +29,7 @@ struct run_wish {
     uint64_t seed;    /* The first seed. */
     uint64_t last;    /* The last seed. */
     bool is_shrinking;
+    bool is_strict;
     bool is_json;
     bool is_csv;
     struct parameters *parameters; /* Of --set. */

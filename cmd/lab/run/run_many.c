@@ -103,7 +103,7 @@ static void print_many(const struct run_wish *wish, const struct script *script,
         report_print_failures(&many->series.first->run.report, text);
     }
     text_add(text, "\n");
-    omissions_print(&many->series.omissions, text);
+    omissions_print_of_run(&many->series.omissions, wish->is_strict, text);
     if (results->directory) {
         text_add(text, "results: ");
         text_add_escaped(text, results->directory, strlen(results->directory),

@@ -81,7 +81,7 @@ static void print_summary(const struct study *study, struct text *text)
         text_print(text, "  alone:  %s\n", report->repeat);
     }
     text_add(text, "\n");
-    omissions_print(&study->series.omissions, text);
+    omissions_print_of_run(&study->series.omissions, study->wish->is_strict, text);
     if (study->results.directory)
         print_path(study, "results: ", "", text);
     if (study->results.directory && study->has_figure)
@@ -173,7 +173,7 @@ enum exit_code run_sweep(const struct run_wish *wish, const struct text *source)
     struct study study = {
         .wish = wish,
         .series = {.wish = wish, .source = source, .with_parameters = true, .note = note_run},
-        .sweep = {.parameters = wish->parameters, .figure = &wish->figure}};
+        .sweep = {.parameters = wish->parameters, .figure = &wish->figure, .is_csv = wish->is_csv}};
     enum exit_code written = EXIT_OK;
     enum exit_code code;
 

@@ -30,6 +30,8 @@ enum quantity {
     PUSHED,
     PULLED,
     REUSED,
+    COVERAGE,
+    COST,
     FAILED, /* The last: the CSV has it in another place. */
     MEASURES
 };
@@ -56,6 +58,8 @@ static const struct {
     [PUSHED] = {"by_push", "Deliveries by push", NULL},
     [PULLED] = {"by_exchange", "Deliveries by exchange", NULL},
     [REUSED] = {"reused_names", "Names used again", NULL},
+    [COVERAGE] = {"coverage_percent", "Nodes reached", "%"},
+    [COST] = {"datagrams_since_first_event", "Datagrams since the first event", NULL},
     [FAILED] = {"passed", "Failed runs", "%"},
 };
 
@@ -63,7 +67,7 @@ struct sweep_row {
     size_t case_index;
     uint64_t seed;
     bool passed;
-    double values[MEASURES]; /* NAN: the run has none. */
+    double values[MEASURES]; /* NAN: the run has none. INFINITY: it never converged. */
 };
 
 int sweep_find_measure(const char *name)
@@ -89,9 +93,10 @@ void sweep_add(struct sweep *sweep, size_t case_index, uint64_t seed, bool passe
 {
     const struct latency *latency = &figures->latencies[LATENCY_ALL];
     struct sweep_row row = {.case_index = case_index, .seed = seed, .passed = passed};
+    double never = figures->due > 0 ? (double)INFINITY : (double)NAN;
 
     row.values[FAILED] = passed ? 0 : 100;
-    row.values[CONVERGENCE] = known(figures->has_converged, figures->convergence_ms);
+    row.values[CONVERGENCE] = figures->has_converged ? (double)figures->convergence_ms : never;
     row.values[P50] = known(latency->count > 0, latency->p50_ms);
     row.values[P95] = known(latency->count > 0, latency->p95_ms);
     row.values[LONGEST] = known(latency->count > 0, latency->max_ms);
@@ -103,13 +108,17 @@ void sweep_add(struct sweep *sweep, size_t case_index, uint64_t seed, bool passe
     row.values[PER_EACH] =
         round(100 * row.values[DATAGRAMS] / known(figures->published > 0, figures->published)) /
         100;
-    row.values[ROUNDS] = figures->has_converged ? figures->rounds : (double)NAN;
+    row.values[ROUNDS] = figures->has_converged ? figures->rounds : never;
     row.values[FIRST_DETECTION] = known(figures->detection.has_first, figures->detection.first_ms);
     row.values[DETECTION] = known(figures->detection.has_all, figures->detection.all_ms);
     row.values[FALSE_ALARMS] = (double)figures->detection.false_alarms;
     row.values[PUSHED] = (double)figures->pushed;
     row.values[PULLED] = (double)figures->pulled;
     row.values[REUSED] = (double)figures->reused;
+    /* Rounded down, so that 100 means all. */
+    row.values[COVERAGE] =
+        floor(10000 * (double)figures->reached / known(figures->due > 0, figures->due)) / 100;
+    row.values[COST] = known(figures->published > 0, figures->datagrams - figures->idle_datagrams);
     *ROOM_ADD(sweep->rows, sweep->count, sweep->capacity) = row;
 }
 
@@ -129,9 +138,19 @@ static double number_of(const char *value, const char **ret_unit)
     return end > value && end == value + strspn(value, "+-.0123456789") ? number : (double)NAN;
 }
 
-/* A parameter that is called like another column gets its $. */
-static void add_csv_head(const struct parameters *parameters, struct csv *csv)
+/* The table behind the figure of one plain run keeps the columns that it had in 0.5.0. */
+static size_t column_count(const struct sweep *sweep)
 {
+    bool is_plain = sweep->count == 1 && sweep->parameters->count == 0 && !sweep->is_csv;
+
+    return is_plain && measure_of(sweep) < COVERAGE ? COVERAGE : FAILED;
+}
+
+/* A parameter that is called like another column gets its $. */
+static void add_csv_head(const struct sweep *sweep, struct csv *csv)
+{
+    const struct parameters *parameters = sweep->parameters;
+
     for (size_t i = 0; i < parameters->count; i++) {
         const char *name = parameters->items[i].name;
         bool is_taken = sweep_find_measure(name) >= 0 || strcmp(name, "seed") == 0;
@@ -142,7 +161,7 @@ static void add_csv_head(const struct parameters *parameters, struct csv *csv)
     }
     csv_add(csv, "seed");
     csv_add(csv, "passed");
-    for (size_t i = 0; i < FAILED; i++)
+    for (size_t i = 0; i < column_count(sweep); i++)
         csv_add(csv, measures[i].column);
     csv_end_row(csv);
 }
@@ -162,7 +181,7 @@ void sweep_print_csv(const struct sweep *sweep, struct text *ret_text)
 {
     struct csv csv = {.text = ret_text};
 
-    add_csv_head(sweep->parameters, &csv);
+    add_csv_head(sweep, &csv);
     for (size_t i = 0; i < sweep->count; i++) {
         const struct sweep_row *row = &sweep->rows[i];
 
@@ -171,7 +190,7 @@ void sweep_print_csv(const struct sweep *sweep, struct text *ret_text)
             add_csv_value(parameter_value(&sweep->parameters->items[j]), &csv);
         csv_add_count(&csv, row->seed);
         csv_add(&csv, row->passed ? "true" : "false");
-        for (size_t j = 0; j < FAILED; j++)
+        for (size_t j = 0; j < column_count(sweep); j++)
             csv_add_number(&csv, row->values[j]);
         csv_end_row(&csv);
     }
@@ -203,6 +222,14 @@ static int compare_values(const void *a, const void *b)
     return (*first > *second) - (*first < *second);
 }
 
+static void add_cell(double value, const char *before, struct text *text)
+{
+    if (isinf(value))
+        text_print(text, "%s%10s", before, "never");
+    else
+        text_print(text, "%s%10.12g", before, value);
+}
+
 static void add_case(const struct sweep *sweep, const struct sweep_row *rows, size_t count,
                      struct text *text)
 {
@@ -210,22 +237,28 @@ static void add_case(const struct sweep *sweep, const struct sweep_row *rows, si
     char *name = case_name(sweep->parameters, rows->case_index, 0);
     size_t found = 0;
     size_t failed = 0;
+    size_t never = 0;
 
     for (size_t i = 0; i < count; i++) {
         failed += !rows[i].passed;
+        never += isinf(rows[i].values[measure_of(sweep)]) != 0;
         if (!isnan(rows[i].values[measure_of(sweep)]))
             values[found++] = rows[i].values[measure_of(sweep)];
     }
     qsort(values, found, sizeof(*values), compare_values);
-    if (measure_of(sweep) == FAILED)
+    if (measure_of(sweep) == FAILED) {
         text_print(text, "%10zu %8.1f %%", count, 100.0 * (double)failed / (double)count);
-    else if (found > 0)
-        text_print(text, "%10.12g %10.12g %10.12g", values[0],
-                   (values[(found - 1) / 2] + values[found / 2]) / 2, values[found - 1]);
-    else
+    } else if (found > 0) {
+        add_cell(values[0], "", text);
+        add_cell((values[(found - 1) / 2] + values[found / 2]) / 2, " ", text);
+        add_cell(values[found - 1], " ", text);
+    } else {
         text_print(text, "%10s %10s %10s", "-", "-", "-");
+    }
     text_print(text, " %7zu   ", failed);
     text_add_escaped(text, name, strlen(name), TEXT_ESCAPE_SCRIPT);
+    if (never > 0)
+        text_print(text, " (%zu never converged)", never);
     if (found < count)
         text_print(text, " (%zu without a value)", count - found);
     text_add(text, "\n");

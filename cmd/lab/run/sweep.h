@@ -11,7 +11,7 @@
 #define SWEEP_MEASURES                                                                             \
     "passed convergence_ms p50_ms p95_ms max_ms gap_ms events deliveries datagrams bytes "         \
     "datagrams_per_event rounds first_detection_ms detection_ms false_alarms by_push by_exchange " \
-    "reused_names"
+    "reused_names coverage_percent datagrams_since_first_event"
 
 /* What the user asks of table and chart. NULL: the default. An empty title or label is left out. */
 struct sweep_figure {
@@ -24,10 +24,11 @@ struct sweep_figure {
     size_t curve_count;
 };
 
-/* Set the first two fields, and the rest to zero. */
+/* Set the first three fields, and the rest to zero. */
 struct sweep {
     struct parameters *parameters; /* Lent. Printing changes which case is chosen. */
     const struct sweep_figure *figure;
+    bool is_csv; /* The user has asked for CSV. */
     struct sweep_row *rows;
     size_t count;
     size_t capacity;

@@ -11,7 +11,7 @@
 
 enum { WIDTH = 640, MARGIN = 14, LEFT = 76, RIGHT = WIDTH - MARGIN, PLOT_HEIGHT = 280, INSET = 36 };
 
-enum { CURVE_STEPS = 120 };
+enum { CURVE_STEPS = 120, NEVER_HEIGHT = 26 };
 
 /* The lines of a group: quartiles and median, or the share of failures within its interval. */
 enum level { LEVEL_LOW = -1, LEVEL_MIDDLE, LEVEL_HIGH };
@@ -37,6 +37,7 @@ struct plot {
     bool joined;
     bool logarithmic;
     double top;
+    double never_height; /* Of the row for infinite values; 0: there is none. */
     struct sample *samples;
     struct group *groups;
     size_t group_count;
@@ -117,18 +118,59 @@ bool chart_has_scale(const struct chart *chart)
     return gap > 0 && chart->column_count > 1;
 }
 
-static void place_columns(struct plot *plot)
+/* Quartiles lie between neighbours, as in R and NumPy. */
+static double level_of(const struct group *group, enum level level)
 {
-    enum chart_scale scale = plot->chart->x_scale;
-    double linear_gap;
+    double rank = (0.5 + 0.25 * (int)level) * (double)(group->count - 1);
+    double below = group->samples[(size_t)floor(rank)].point.value;
+    double above = group->samples[(size_t)ceil(rank)].point.value;
 
-    plot->joined = chart_has_scale(plot->chart);
-    linear_gap = place_on(plot, plot->joined ? SCALE_LINEAR : SCALE_EVEN);
-    plot->logarithmic = plot->joined && scale != CHART_LINEAR &&
-                        (scale == CHART_LOGARITHMIC ||
-                         (linear_gap < 24 && place_on(plot, SCALE_LOGARITHMIC) > 2 * linear_gap));
-    if (plot->joined)
-        place_on(plot, plot->logarithmic ? SCALE_LOGARITHMIC : SCALE_LINEAR);
+    return isinf(above) ? above : below + (above - below) * (rank - floor(rank));
+}
+
+/* How far the medians are from straight lines, with the columns where they stand now: the squared
+ * residuals of a least-squares fit to each series. */
+static double bend(const struct plot *plot)
+{
+    const struct group *end = plot->groups + plot->group_count;
+    double residuals = 0;
+
+    for (const struct group *group = plot->groups; group < end;) {
+        size_t series = group->samples->point.series;
+        double n = 0, x = 0, y = 0, xx = 0, xy = 0, yy = 0;
+
+        for (; group < end && group->samples->point.series == series; group++) {
+            double place = plot->places[group->samples->point.column];
+            double median = level_of(group, LEVEL_MIDDLE);
+
+            if (isinf(median))
+                continue;
+            n++;
+            x += place;
+            y += median;
+            xx += place * place;
+            xy += place * median;
+            yy += median * median;
+        }
+        if (n > 2)
+            residuals += yy - y * y / n - pow(xy - x * y / n, 2) / (xx - x * x / n);
+    }
+    return residuals;
+}
+
+/* Values such as 4, 8, 16 suit both scales, so the medians decide: rounds grow with the logarithm
+ * of the nodes, but times grow in step with the period. */
+static bool fits_logarithm(struct plot *plot)
+{
+    double linear_gap = place_on(plot, SCALE_LINEAR);
+    double linear_bend = bend(plot);
+    double gap = place_on(plot, SCALE_LOGARITHMIC);
+
+    if (gap <= linear_gap)
+        return false;
+    if (fmax(linear_bend, bend(plot)) > 2 * fmin(linear_bend, bend(plot)) + 1e-3)
+        return bend(plot) < linear_bend;
+    return linear_gap < 24 && gap > 2 * linear_gap;
 }
 
 /* Wilson's interval of 95 %, which stays honest if no run has failed, or all have. */
@@ -179,9 +221,10 @@ static void scale_values(struct plot *plot)
 
     for (const struct group *group = plot->groups; group < plot->groups + plot->group_count;
          group++) {
-        include_value(plot, chart->shows_failures ? failed_percent(group, LEVEL_HIGH)
-                                                  : group->samples[group->count - 1].point.value);
-        include_value(plot, chart->shows_failures ? 0 : group->samples->point.value);
+        if (chart->shows_failures)
+            include_value(plot, failed_percent(group, LEVEL_HIGH));
+        for (size_t i = 0; i < group->count && !chart->shows_failures; i++)
+            include_value(plot, group->samples[i].point.value);
     }
     for (size_t i = 0; i < chart->curve_count && plot->joined; i++)
         for (size_t j = 0; j < chart->column_count; j++)
@@ -199,6 +242,8 @@ static void scale_values(struct plot *plot)
 
 static double y_of(const struct plot *plot, double value)
 {
+    if (isinf(value) && value > 0 && plot->never_height > 0)
+        return plot->top - plot->never_height;
     return plot->top + PLOT_HEIGHT * (plot->high - value / plot->worth) / (plot->high - plot->low);
 }
 
@@ -276,6 +321,12 @@ static void draw_y_axis(const struct plot *plot)
         svg_line(plot->text, LEFT, y, RIGHT, y, i == 0 ? SVG_SOFT : SVG_GRID, 1);
         svg_label(plot->text, LEFT - 7, y + 4, (struct svg_font){12, SVG_SOFT, SVG_END}, label);
     }
+    if (plot->never_height > 0) {
+        double y = y_of(plot, INFINITY);
+
+        svg_line(plot->text, LEFT, y, RIGHT, y, SVG_GRID, 1);
+        svg_label(plot->text, LEFT - 7, y + 4, (struct svg_font){12, SVG_FAILED, SVG_END}, "never");
+    }
     text_print(plot->text, "<g transform=\"translate(22 %.1f) rotate(-90)\">\n",
                plot->top + PLOT_HEIGHT / 2.0);
     draw_axis_name(plot->text, PLOT_HEIGHT + 30, plot->chart->y_name, plot->unit, false);
@@ -306,16 +357,9 @@ static void draw_x_axis(const struct plot *plot)
     text_add(plot->text, "</g>\n");
 }
 
-/* Quartiles lie between neighbours, as in R and NumPy. */
 static double level_y(const struct plot *plot, const struct group *group, enum level level)
 {
-    double rank = (0.5 + 0.25 * (int)level) * (double)(group->count - 1);
-    double below = group->samples[(size_t)floor(rank)].point.value;
-    double above = group->samples[(size_t)ceil(rank)].point.value;
-
-    if (plot->chart->shows_failures)
-        return y_of(plot, failed_percent(group, level));
-    return y_of(plot, below + (above - below) * (rank - floor(rank)));
+    return y_of(plot, (plot->chart->shows_failures ? failed_percent : level_of)(group, level));
 }
 
 /* How much room one series has in a column. */
@@ -428,7 +472,7 @@ static size_t gather(const struct plot *plot, struct sample *samples, struct gro
 
     for (size_t i = 0; i < chart->point_count; i++) {
         assert(chart->points[i].column < chart->column_count);
-        if (isfinite(chart->points[i].value))
+        if (!isnan(chart->points[i].value))
             samples[sample_count++] =
                 (struct sample){chart->points[i], plot->places[chart->points[i].column]};
     }
@@ -443,6 +487,22 @@ static size_t gather(const struct plot *plot, struct sample *samples, struct gro
         groups[count - 1].count++;
     }
     return count;
+}
+
+static void place_columns(struct plot *plot)
+{
+    enum chart_scale scale = plot->chart->x_scale;
+
+    plot->joined = chart_has_scale(plot->chart);
+    plot->logarithmic = plot->joined && scale == CHART_LOGARITHMIC;
+    if (plot->joined && scale == CHART_FITTING) {
+        place_on(plot, SCALE_LINEAR);
+        plot->group_count = gather(plot, plot->samples, plot->groups);
+        plot->logarithmic = fits_logarithm(plot);
+    }
+    place_on(plot, !plot->joined       ? SCALE_EVEN
+                   : plot->logarithmic ? SCALE_LOGARITHMIC
+                                       : SCALE_LINEAR);
 }
 
 static void draw_series(const struct plot *plot)
@@ -462,7 +522,7 @@ static void draw_series(const struct plot *plot)
         (plot->chart->shows_failures ? draw_share : draw_points)(plot, &groups[i]);
 }
 
-/* A median without the runs that never finished looks too good, so the chart counts them. */
+/* The medians leave out runs without a value, so the chart counts them. */
 static void draw_notes(const struct plot *plot)
 {
     const struct chart *chart = plot->chart;
@@ -472,7 +532,7 @@ static void draw_notes(const struct plot *plot)
     char note[160];
 
     for (size_t i = 0; i < chart->point_count; i++) {
-        if (isfinite(chart->points[i].value))
+        if (!isnan(chart->points[i].value))
             any_failed |= chart->points[i].failed;
         else
             missing[chart->points[i].column]++;
@@ -482,7 +542,7 @@ static void draw_notes(const struct plot *plot)
             continue;
         any_missing = true;
         snprintf(note, sizeof(note), "(%zu)", missing[i]);
-        svg_label(plot->text, plot->places[i], plot->top - 7,
+        svg_label(plot->text, plot->places[i], plot->top - plot->never_height - 7,
                   (struct svg_font){11, SVG_FAILED, SVG_MIDDLE}, note);
     }
     free(missing);
@@ -503,6 +563,10 @@ void chart_write(const struct chart *chart, struct text *text)
     plot.places = room_new((chart->column_count + 1) * sizeof(*plot.places));
     plot.samples = room_new((chart->point_count + 1) * sizeof(*plot.samples));
     plot.groups = room_new((chart->point_count + 1) * sizeof(*plot.groups));
+    for (size_t i = 0; i < chart->point_count; i++)
+        if (isinf(chart->points[i].value))
+            plot.never_height = NEVER_HEIGHT;
+    plot.top += plot.never_height;
     place_columns(&plot);
     plot.group_count = gather(&plot, plot.samples, plot.groups);
     scale_values(&plot);

@@ -10,7 +10,7 @@
 enum { CHART_CURVES_MAX = 4 };
 
 enum chart_scale {
-    CHART_FITTING, /* Linear, or logarithmic where that is less crowded. */
+    CHART_FITTING, /* The one on which the medians are straighter, or else less crowded. */
     CHART_LINEAR,
     CHART_LOGARITHMIC,
 };
@@ -25,8 +25,10 @@ struct chart_column {
 struct chart_point {
     size_t series;
     size_t column;
-    double value; /* NAN: the run has none. The chart says how many such runs a column has. */
-    bool failed;  /* The run failed a check: drawn as a cross. */
+    /* NAN: the run has none, and the chart says how many such runs a column has. INFINITY: the run
+     * never got there. It counts, and stands in a row above the axis. */
+    double value;
+    bool failed; /* The run failed a check: drawn as a cross. */
 };
 
 /* Strings may be of any origin, and all but those of columns and series may be NULL. */

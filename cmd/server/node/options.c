@@ -24,10 +24,11 @@ enum {
 
 static void read_without(struct command_line *line, void *field)
 {
-    unsigned is_exchange;
+    static const enum without parts[] = {WITHOUT_PUSH, WITHOUT_EXCHANGE, WITHOUT_SLOWDOWN};
+    unsigned index;
 
-    if (option_find_word(line, &is_exchange))
-        *(unsigned *)field |= is_exchange ? WITHOUT_EXCHANGE : WITHOUT_PUSH;
+    if (option_find_word(line, &index))
+        *(unsigned *)field |= parts[index];
 }
 
 static void read_restorable(struct command_line *line, void *field)
@@ -518,8 +519,8 @@ const struct command_option node_option_table[] = {
      .since = 3,
      .value = "WHAT",
      .offers = OFFER_WORDS,
-     .words = "push exchange",
-     .text =
-         "push no new events (push), or ask for no missing ones (exchange); with --allow-faults"},
+     .words = "push exchange slowdown",
+     .text = "push no new events (push), ask for no missing ones (exchange), or keep the period "
+             "when idle (slowdown); with --allow-faults"},
     {.name = NULL},
 };

@@ -24,6 +24,7 @@ struct replay_state {
     /* Since when it lacks events and is shown none; UINT64_MAX: it lacks none, or is down. */
     uint64_t behind_since[SCRIPT_NODES_MAX];
     bool is_healing;
+    bool has_writes;
     uint64_t stirred_ms; /* Of the last publication or heal. */
     uint64_t *latencies[LATENCY_GROUPS];
     size_t latency_counts[LATENCY_GROUPS];
@@ -258,6 +259,9 @@ static void see(struct replay_state *state, const struct journal_entry *entry)
     default:
         break;
     }
+    if (!state->has_writes)
+        state->figures->idle_datagrams = state->figures->datagrams;
+    state->has_writes = state->has_writes || entry->kind == JOURNAL_ASKED || state->all_count > 0;
     settle_heal(state, entry->time_ms);
     settle_convergence(state, entry->time_ms);
 }
@@ -311,6 +315,10 @@ static uint64_t *take(const struct journal *journal, const struct script *script
         see(state, &journal->entries[i]);
     for (unsigned i = 0; i < script->node_count; i++) {
         end_gap(state, i, end_ms);
+        if (state->is_up[i] && !node_set_has(&state->out, i)) {
+            ret_figures->due += state->all_count;
+            ret_figures->reached += state->shown_count[i];
+        }
         event_set_clear(&state->shown[i]);
         event_set_clear(&state->given[i]);
     }

@@ -54,10 +54,13 @@ struct figures {
     uint64_t deliveries;     /* How often another node has shown one of them. */
     uint64_t datagrams;
     uint64_t bytes;
-    double rounds;   /* convergence_ms in periods, to a thousandth. */
-    uint64_t pushed; /* Deliveries that are known to have come by a push, */
-    uint64_t pulled; /* or by an exchange. */
-    uint64_t reused; /* Events that have the name of an earlier one. */
+    uint64_t idle_datagrams; /* Those before the first write. */
+    uint64_t due;            /* At the end: the events, times the members that run. */
+    uint64_t reached;        /* So many of those are there. */
+    double rounds;           /* convergence_ms in periods, to a thousandth. */
+    uint64_t pushed;         /* Deliveries that are known to have come by a push, */
+    uint64_t pulled;         /* or by an exchange. */
+    uint64_t reused;         /* Events that have the name of an earlier one. */
     struct detection detection;
     struct omissions omissions;
 };

@@ -185,22 +185,57 @@ static void judge_contents(struct bench *bench, const struct counts *clock)
     }
 }
 
+/* A line for each clock. The smallest groups come first, since they are the ones that differ. */
+static void tell_groups(struct bench *bench)
+{
+    const struct journal *journal = bench->journal;
+    struct node_set *groups = room_new(journal->node_count * sizeof(*groups)); /* At their first. */
+    unsigned sizes[SCRIPT_NODES_MAX] = {0};
+
+    for (unsigned i = 0; i < journal->node_count; i++) {
+        unsigned first = 0;
+
+        if (!is_asked(bench, i))
+            continue;
+        while (first < i && (sizes[first] == 0 ||
+                             !counts_equal(&journal->nodes[first].clock, &journal->nodes[i].clock)))
+            first++;
+        node_set_add(&groups[first], i);
+        sizes[first]++;
+    }
+    for (unsigned size = 1; size <= journal->node_count; size++) {
+        for (unsigned i = 0; i < journal->node_count; i++) {
+            char names[256];
+
+            if (sizes[i] != size)
+                continue;
+            script_names(bench->script, groups[i], names, sizeof(names));
+            tell(bench, "%s %s %s", names, size == 1 ? "has" : "have",
+                 clock_text(bench, &journal->nodes[i].clock).text);
+        }
+    }
+    free(groups);
+}
+
 static void judge_converged(struct bench *bench)
 {
     const struct journal *journal = bench->journal;
     unsigned first = UINT32_MAX;
+    unsigned asked = 0;
     bool differs = false;
 
     require_up(bench);
     for (unsigned i = 0; i < journal->node_count; i++) {
         if (!is_asked(bench, i))
             continue;
-        if (first == UINT32_MAX)
+        if (asked++ == 0)
             first = i;
         differs = differs || !journal->nodes[i].has_clock ||
                   !counts_equal(&journal->nodes[i].clock, &journal->nodes[first].clock);
     }
-    for (unsigned i = 0; i < journal->node_count && differs; i++)
+    if (differs && asked > SHOWN_MAX)
+        tell_groups(bench);
+    for (unsigned i = 0; i < journal->node_count && differs && asked <= SHOWN_MAX; i++)
         if (is_asked(bench, i))
             tell(bench, "%s has %s", name_of(bench, i),
                  clock_text(bench, &journal->nodes[i].clock).text);
@@ -356,6 +391,15 @@ static bool is_in_state(const struct journal_node *node, unsigned member, enum s
                         member);
 }
 
+/* How well node hears member. If it is in none of those states, what else node knows of it. */
+static enum script_member hearing_of(const struct journal_node *node, unsigned member)
+{
+    for (enum script_member state = MEMBER_SILENT; state < MEMBER_STATES; state++)
+        if (is_in_state(node, member, state))
+            return state;
+    return node->members[member];
+}
+
 bool judge_lacks_hearer(const struct journal *journal, const struct statement *statement,
                         unsigned member)
 {
@@ -385,9 +429,7 @@ static void judge_member(struct bench *bench)
                 is_in_state(node, member, statement->member))
                 continue;
             tell(bench, "%s shows %s as %s", name_of(bench, i), name_of(bench, member),
-                 member_word(is_of_hearing && node_set_has(&node->silent, member)
-                                 ? MEMBER_SILENT
-                                 : node->members[member]));
+                 member_word(is_of_hearing ? hearing_of(node, member) : node->members[member]));
         }
     }
 }

@@ -34,6 +34,7 @@ struct omissions {
      * runs of a sweep can have different nodes. */
     char nodes[160];
     bool has_more_nodes;
+    bool is_lax; /* The run fails with --strict. */
 };
 
 void omissions_add(struct omissions *omissions, enum omission kind, uint64_t count, unsigned line);
@@ -43,5 +44,12 @@ void omissions_merge(struct omissions *sum, const struct omissions *more);
 /* Add a line for each kind that there is; or the list "warnings" of JSON, unless it is empty. */
 void omissions_print(const struct omissions *omissions, struct text *ret_text);
 void omissions_put_json(const struct omissions *omissions, struct text *ret_text);
+
+/* omissions_print() for `lab run`. Unless is_strict, it also says what --strict would do. */
+void omissions_print_of_run(const struct omissions *omissions, bool is_strict,
+                            struct text *ret_text);
+
+/* Adds what is wrong and what to write, for the kinds whose mere count fails --strict. */
+void omissions_print_strict(const struct omissions *omissions, struct text *ret_text);
 
 #endif

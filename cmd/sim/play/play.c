@@ -199,6 +199,7 @@ void play_note_check(struct play *play, const struct statement *statement)
     if (is_alone && statement->member >= MEMBER_SILENT && has_passed)
         play_omit(play, OMISSION_NOBODY_ASKED, statement->line);
     play->unchecked = (struct omissions){0};
+    play_settle_owed(play, statement);
 }
 
 /* A user at the keyboard is told of the first turn that was left out. The journal tells of each. */
@@ -317,8 +318,7 @@ static void begin_repeating(struct play *play, size_t index, uint64_t began_ms)
     *ROOM_ADD(play->repeated, play->repeated_count, play->repeated_capacity) =
         (struct repeated){.index = index,
                           .began_ms = began_ms,
-                          .is_fresh = statement->kind == STATEMENT_LOAD ||
-                                      statement_has(statement, TRAIT_WRITES | TRAIT_FAULT),
+                          .is_fresh = statement_wants_later_check(statement),
                           .until_ms = statement->until_ms + (statement->is_lasting ? began_ms : 0)};
     if (statement->kind == STATEMENT_LOAD)
         play_note(play, statement);
@@ -365,6 +365,26 @@ static void finish(struct play *play)
         text_add(&check->witness, found);
 }
 
+/* A run that has ended early has failed anyway, and has had no chance to check the rest. */
+static void judge_strictly(struct play *play)
+{
+    struct text witness = {0};
+    struct check *check;
+
+    if (play->failed)
+        return;
+    play_tell_owed(play, &witness);
+    play->stage->journal->omissions.is_lax = witness.size > 0;
+    if (!play->script->is_strict) {
+        text_clear(&witness);
+        return;
+    }
+    check = play_add_check(play, 0);
+    snprintf(check->title, sizeof(check->title), "the script checks all that it does (--strict)");
+    check->passed = witness.size == 0 && !witness.failed;
+    check->witness = witness;
+}
+
 struct play *play_begin(const struct script *script, uint64_t seed, struct stage *stage,
                         struct outcome *ret_outcome)
 {
@@ -399,8 +419,9 @@ void play_start(struct play *play)
 static void carry_out(struct play *play, size_t index, uint64_t script_ms)
 {
     const struct statement *statement = &play->script->statements[index];
+    bool has_time = statement->is_at || statement->kind == STATEMENT_WAIT;
 
-    for (size_t i = 0; i < play->repeated_count && statement->is_at; i++)
+    for (size_t i = 0; i < play->repeated_count && has_time; i++)
         play->repeated[i].is_fresh = false;
     if (statement_has(statement, TRAIT_SETTLES) && statement->every_ms == 0) {
         uint64_t began_ms = play_now(play);
@@ -418,6 +439,8 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
         play_add_check(play, statement->line)->was_not_reached = true;
     else if (play->failed || statement->kind == STATEMENT_TIME)
         return;
+    else if (statement->kind == STATEMENT_WAIT)
+        wait_until(play, play_now(play) + statement->time_ms);
     else if (statement->every_ms > 0 || statement->kind == STATEMENT_LOAD)
         begin_repeating(play, index, script_ms);
     else if (statement_has(statement, TRAIT_ASKS))
@@ -486,9 +509,11 @@ void play_end(struct play *play)
     }
     sum_up_omissions(play);
     finish(play);
+    judge_strictly(play);
     outcome->end_ms = play_now(play);
     outcome->passed = outcome_failure(outcome) == NULL;
     wiring_destroy(play->wiring);
+    free(play->owed.writes);
     free(play->endings);
     free(play->settings);
     free(play->repeated);
@@ -538,6 +563,8 @@ void play_from(struct play *play, size_t first)
         if ((statement_has(statement, TRAIT_ASKS) || statement->received_by > 0) &&
             play_now(play) - began_ms >= MOMENT_MS)
             script_ms += play_now(play) - began_ms;
+        if (statement->kind == STATEMENT_WAIT)
+            script_ms += statement->time_ms;
     }
     play->late_ms = play_now(play) - script_ms;
     play_start(play);

@@ -148,7 +148,7 @@ void play_ask(struct play *play, size_t index, uint64_t script_ms)
 static bool is_of_running(const struct statement *statement)
 {
     return statement->is_all && statement->expectation != EXPECT_EXIT &&
-           statement_has(statement, TRAIT_EACH | TRAIT_AGREEMENT | TRAIT_OF_OUTPUT);
+           statement_has(statement, TRAIT_OF_NODES);
 }
 
 static void note_left_out(struct play *play, const struct statement *statement)
@@ -261,7 +261,7 @@ static void add_judgement(struct play *play, bool passed, const struct text *wit
                        play->script->nodes[i].name);
     omissions_add_nodes(&play->stage->journal->omissions, room_text(&check->without));
     if (is_of_running(statement))
-        play->unjudged = asked->without;
+        play->unjudged = statement->spares_down ? (struct node_set){0} : asked->without;
     snprintf(line, sizeof(line), "%s: %s", passed ? "ok" : "FAILED", check->title);
     journal_checked(play->stage->journal, play_now(play), statement->line, line,
                     !passed || check->took_ms > 0 || asked->is_staying);

@@ -99,7 +99,8 @@ static bool takes_over(const struct statement *statement, enum process process)
         return false;
     if (statement_fits(statement->kind, process))
         return true;
-    if (!statement_has(statement, TRAIT_FAULT) || statement->kind == STATEMENT_REBOOT)
+    if (!statement_has(statement, TRAIT_FAULT) || statement->kind == STATEMENT_REBOOT ||
+        statement->kind == STATEMENT_RESTART)
         return false;
     if (statement->kind == STATEMENT_STOP && process == PROCESS_PAUSED)
         return true;

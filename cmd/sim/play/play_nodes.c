@@ -43,11 +43,12 @@ static bool start(struct play *play, const struct statement *statement, unsigned
 }
 
 /* With `for`, the end of that time starts the node. */
-static bool reboot(struct play *play, const struct statement *statement, unsigned node)
+static bool restart(struct play *play, const struct statement *statement, unsigned node)
 {
     if (!stop(play, statement, node))
         return false;
-    play->stage->ops->reboot(play->stage, node);
+    if (statement->kind == STATEMENT_REBOOT)
+        play->stage->ops->reboot(play->stage, node);
     return statement->for_ms > 0 || start(play, statement, node);
 }
 
@@ -224,9 +225,12 @@ static bool publish(struct play *play, const struct statement *statement, unsign
 
     if (!play_is_at(play, statement, node))
         return true;
+    if (play->written == 0 && !stage->ops->count_traffic(stage)) /* For what the events cost. */
+        return false;
     if ((play->written += count) > SCRIPT_EVENTS_MAX)
         return stage_fail(stage, "a run writes at most %d events", SCRIPT_EVENTS_MAX);
     omissions_add(&play->unchecked, OMISSION_UNCHECKED_WRITE, count, statement->line);
+    play_owe_write(play, statement, node);
     for (uint64_t i = 0; i < count && !play->failed; i++) {
         struct script_text key = {0};
         struct script_text text = {0};
@@ -309,7 +313,8 @@ static const struct action {
     [STATEMENT_ADMIT] = {play_order},
     [STATEMENT_TAKE_FLOOR] = {play_order},
     [STATEMENT_CONFIG] = {configure},
-    [STATEMENT_REBOOT] = {reboot},
+    [STATEMENT_REBOOT] = {restart},
+    [STATEMENT_RESTART] = {restart},
     [STATEMENT_NAT] = {set_nat},
     [STATEMENT_ACCESS] = {set_access},
     [STATEMENT_MOVE] = {move},

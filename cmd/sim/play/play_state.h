@@ -73,6 +73,18 @@ struct ending {
     uint64_t script_ms; /* The same by the script's time, which real time can be behind. */
 };
 
+/* What still needs a check. */
+struct owed {
+    bool *writes; /* By the index of their statement. */
+    size_t write_count;
+    size_t write_capacity;
+    size_t last_writes[SCRIPT_NODES_MAX]; /* That index for each node, plus 1; 0: none. */
+    struct owed_node {
+        unsigned line;     /* Of the check that has left the node out; 0: none. */
+        bool is_of_writes; /* Then only another check of writes makes up for it. */
+    } nodes[SCRIPT_NODES_MAX];
+};
+
 struct play {
     const struct script *script;
     struct stage *stage;
@@ -109,8 +121,9 @@ struct play {
     uint64_t written;                   /* How many writes were asked for. */
     uint32_t writes[SCRIPT_NODES_MAX];  /* The same for each node. */
     struct omissions unchecked;         /* Writes and changes since the last expectation. */
-    bool has_started;                   /* play_start() was called. */
-    bool failed;                        /* The run cannot go on; a check says why. */
+    struct owed owed;
+    bool has_started;  /* play_start() was called. */
+    bool failed;       /* The run cannot go on; a check says why. */
     bool is_refused;   /* The last statement was not carried out, and the run can go on. */
     bool has_left_out; /* The last turn of a repeated statement has left out a node. */
 };
@@ -176,6 +189,16 @@ play_action play_run;
 
 /* Gives the journal what the command of an expectation prints at its nodes. */
 void play_read_outputs(struct play *play, const struct statement *statement);
+
+/* ---- The check of --strict (play_strict.c). ---- */
+
+/* Call these for each write, and for each expectation that has been judged. */
+void play_owe_write(struct play *play, const struct statement *statement, unsigned node);
+void play_settle_owed(struct play *play, const struct statement *check);
+
+/* Adds lines about all that has gone unchecked, and what to write; nothing if the script is sound.
+ */
+void play_tell_owed(const struct play *play, struct text *ret_witness);
 
 /* ---- Expectations and gets (play_asks.c). ---- */
 

@@ -250,7 +250,10 @@ static void add_end(const struct report *report, struct text *text)
     for (size_t i = 0; i < outcome->count; i++)
         failed += !outcome->checks[i].passed;
     text_add(text, "\n");
-    omissions_print(&report->figures->omissions, text);
+    if (report->script->by_hand)
+        omissions_print(&report->figures->omissions, text);
+    else
+        omissions_print_of_run(&report->figures->omissions, report->script->is_strict, text);
     if (failed == 0)
         text_print(text, "ok: all %zu checks passed\n", outcome->count);
     else

@@ -55,7 +55,7 @@ enum exit_code results_write(const struct results *results, const char *name,
         return EXIT_MEMORY;
     }
     path = room_print("%s/%s", results->directory, name);
-    code = output_create(path, &output);
+    code = output_create_shared(path, &output);
     if (code == EXIT_OK) {
         code = output_write(&output, text->data ? text->data : "", text->size);
         code = output_finish(&output, code);

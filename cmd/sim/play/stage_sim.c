@@ -668,13 +668,18 @@ static void introduce_neighbours(struct sim *sim, const struct script *script)
     }
 }
 
-/* Whether the script has only words that 0.3.0 had. Its nodes then send what they sent there. */
+/* Whether the script has only words that 0.3.0 had. Its nodes then send what they sent there.
+ * Three later words count as old ones, so that a script can be compared with and without them. */
 static bool is_released(const struct script *script)
 {
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].kind > STATEMENT_TIME ||
-            script->statements[i].expectation > EXPECT_EXIT)
+    for (size_t i = 0; i < script->count; i++) {
+        enum statement_kind kind = script->statements[i].kind;
+
+        if (kind == STATEMENT_RESTART || kind == STATEMENT_WAIT || kind == STATEMENT_SLOWDOWN)
+            continue;
+        if (kind > STATEMENT_TIME || script->statements[i].expectation > EXPECT_EXIT)
             return false;
+    }
     return true;
 }
 

@@ -94,6 +94,9 @@ enum statement_kind {
     STATEMENT_RESTORE_STORE,
     STATEMENT_RENEW_NODE,
     STATEMENT_ACCESS,
+    STATEMENT_RESTART,
+    STATEMENT_WAIT,
+    STATEMENT_SLOWDOWN,
     STATEMENTS,
 };
 
@@ -126,7 +129,10 @@ enum trait {
     TRAIT_OF_TRAFFIC = 1 << 20,
     TRAIT_OF_OUTPUT = 1 << 21,
     TRAIT_OF_STATE = 1 << 23,
-    TRAIT_EACH = 1 << 24, /* It is about each of its nodes alone, and so is its `not`. */
+    TRAIT_EACH = 1 << 24,      /* It is about each of its nodes alone, and so is its `not`. */
+    TRAIT_OF_WRITES = 1 << 26, /* It can fail because a write is missing. */
+    /* Any of these: it looks at its nodes, and a star means those that run. */
+    TRAIT_OF_NODES = TRAIT_EACH | TRAIT_AGREEMENT | TRAIT_OF_OUTPUT,
 };
 
 /* What is known of a node's process. */
@@ -313,14 +319,14 @@ struct statement {
 
     struct script_marks text_marks;
     struct script_marks key_marks;
-    bool is_off; /* Of push, exchange and persistence. */
+    bool is_off; /* Of push, exchange, slowdown and persistence. */
     enum gossip_peer_choice choice;
     struct gossip_retention keep; /* size 0: all. */
 
     char *text;  /* To publish, put or run, size bytes. NULL: publish number made-up events. */
     size_t size; /* Of text, or of each made-up event (0: as short as possible); room on a disk. */
     uint64_t number;  /* Of events, also expected ones; for a load, of events per time_ms. */
-    uint64_t time_ms; /* Of a load, a setting, a prune, a skew or a slow disk. */
+    uint64_t time_ms; /* Of a load, a setting, a prune, a wait, a skew or a slow disk. */
     bool is_negative; /* The skew sets the clock back, or the drift slows it. */
     bool is_machine;  /* Restore the whole machine, so that the node cannot notice. */
     enum script_disk disk;
@@ -343,6 +349,7 @@ struct statement {
 
     enum expectation expectation;
     bool is_negated;
+    bool spares_down; /* It says `running`: a star that is meant to leave nodes out. */
     bool is_within;
     uint64_t within_ms;
     uint64_t stays_ms;         /* It must stay true for this long; 0: one moment is enough. */
@@ -383,6 +390,8 @@ struct script {
     size_t capacity;
     uint64_t end_ms; /* The latest time at which the run ends. */
     bool by_hand;    /* Typed while it is played, so errors name no file and no line. */
+    bool is_strict;  /* A run fails unless it checks all that it does. Its reader does not set this.
+                      */
 };
 
 /* The words of the language, such as "kill" or "before"; never NULL. */
@@ -395,6 +404,19 @@ enum script_member member_of_word(const char *word); /* Any other word: MEMBER_U
 static inline bool statement_has(const struct statement *statement, enum trait trait)
 {
     return (statement->traits & trait) != 0;
+}
+
+/* How long the script waits at this statement in any case. */
+static inline uint64_t statement_lasts_ms(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_WAIT ? statement->time_ms : statement->stays_ms;
+}
+
+/* Whether it repeats writes or faults, so that a check right after it sees only the first. */
+static inline bool statement_wants_later_check(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_LOAD ||
+           (statement->every_ms > 0 && statement_has(statement, TRAIT_WRITES | TRAIT_FAULT));
 }
 
 /* The last setting of this kind; NULL: there is none. */

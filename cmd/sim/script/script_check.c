@@ -10,6 +10,7 @@
 #include "cmd/base/text.h"
 #include "cmd/base/units.h"
 #include "cmd/sim/script/script_reader.h"
+#include "gossip/base/least.h"
 
 enum { OVERLAPS_MAX = 100 }; /* Turns of one repeated fault that last at the same time. */
 
@@ -69,8 +70,8 @@ static bool check_time(struct check *check, const struct statement *statement)
                     units_write_seconds(check->latest_ms).text);
     if (end_of(statement, check->latest_ms) > check->end_ms)
         check->end_ms = end_of(statement, check->latest_ms);
-    check->earliest_ms += statement->stays_ms;
-    check->latest_ms += statement->within_ms + statement->stays_ms;
+    check->earliest_ms += statement_lasts_ms(statement);
+    check->latest_ms += statement->within_ms + statement_lasts_ms(statement);
     if (!ends_in_time(check, statement))
         return fail(check, statement->line,
                     "found a script that may take longer, expected at most "
@@ -314,6 +315,27 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
     }
     script->end_ms = check.end_ms;
     return true;
+}
+
+unsigned script_find_early_check(const struct script *script)
+{
+    uint64_t now_ms = 0;
+    uint64_t busy_ms = 0; /* Until then a repetition goes on that no time has followed. */
+
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+
+        if (statement->is_at)
+            now_ms = statement->at_ms + (statement->is_relative ? now_ms : 0);
+        if (statement->is_at || statement->kind == STATEMENT_WAIT)
+            busy_ms = 0;
+        if (statement->kind == STATEMENT_EXPECT && statement->stays_ms == 0 && now_ms < busy_ms)
+            return statement->line;
+        if (statement_wants_later_check(statement))
+            busy_ms = most(busy_ms, statement->until_ms + (statement->is_lasting ? now_ms : 0));
+        now_ms += statement_lasts_ms(statement);
+    }
+    return 0;
 }
 
 /* ---- Places. ---- */

@@ -19,6 +19,9 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX]);
 bool script_check_process(const struct script *script, const struct statement *statement,
                           unsigned node, enum process process, char ret_error[SCRIPT_ERROR_MAX]);
 
+/* The line of the first check that does not wait for a `load` or `every` above it; 0: none. */
+unsigned script_find_early_check(const struct script *script);
+
 /* Whether place, which has these abilities (bits), can play the script, and the programs that the
  * script names can be run. If not, sets ret_error. */
 bool script_check_place(const struct script *script, const char *place, unsigned abilities,

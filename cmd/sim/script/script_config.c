@@ -24,7 +24,8 @@ static void add_short_form(const struct script *script, const struct statement *
         text_print(text, "period = %" PRIu64 "\n", statement->time_ms);
     else if (kind == STATEMENT_ABSENT_AFTER)
         text_print(text, "absent-after = %" PRIu64 "ms\n", statement->time_ms);
-    else if ((kind == STATEMENT_PUSH || kind == STATEMENT_EXCHANGE) && statement->is_off)
+    else if ((kind == STATEMENT_PUSH || kind == STATEMENT_EXCHANGE || kind == STATEMENT_SLOWDOWN) &&
+             statement->is_off)
         text_print(text, "without = %s\n", statement_name(kind));
     else if (kind == STATEMENT_FANOUT)
         text_print(text, "fanout = %" PRIu64 "\n", statement->number);

@@ -108,7 +108,8 @@ static void read_among(struct script_reader *reader, struct statement *statement
     if (token_is_word(token, "within") ||
         (reader_is_at_end(reader) && !reader_names_node(reader, token)))
         return;
-    if (!token_is_word(token, "*") && !reader_names_node(reader, token))
+    if (!token_is_word(token, "*") && !token_is_word(token, "running") &&
+        !reader_names_node(reader, token))
         reader_refuse(reader, token, "within, for, a node, or the end of the line");
     reader_need_subject(reader, statement);
 }
@@ -141,29 +142,33 @@ static void read_exit(struct script_reader *reader, struct statement *statement)
 
 /* tests/lab/test_script.c checks that the help and the reference name each row. */
 const struct script_row expectation_rows[EXPECTATIONS] = {
-    [EXPECT_CONVERGED] = {"converged", read_among, TRAIT_AGREEMENT | TRAIT_OF_CLOCKS},
-    [EXPECT_NO_LOSS] = {"no-loss", read_among, TRAIT_AGREEMENT},
+    [EXPECT_CONVERGED] = {"converged", read_among,
+                          TRAIT_OF_WRITES | TRAIT_AGREEMENT | TRAIT_OF_CLOCKS},
+    [EXPECT_NO_LOSS] = {"no-loss", read_among, TRAIT_OF_WRITES | TRAIT_AGREEMENT},
     [EXPECT_NO_DUPLICATES] = {"no-duplicates", NULL, TRAIT_FINAL},
     [EXPECT_CAUSAL] = {"causal", NULL, TRAIT_FINAL},
     [EXPECT_MONOTONIC] = {"monotonic", NULL, TRAIT_FINAL},
-    [EXPECT_CLOCK] = {"clock", read_clock, TRAIT_OF_CLOCKS},
-    [EXPECT_RELATION] = {"relation", read_relation},
-    [EXPECT_EVENTS] = {"events", read_count, TRAIT_EACH},
-    [EXPECT_DELIVERIES] = {"deliveries", read_count},
-    [EXPECT_CONCURRENT] = {"concurrent", read_pairs},
-    [EXPECT_VALUES] = {"values", reader_read_values, TRAIT_EACH | TRAIT_OF_VALUES},
-    [EXPECT_SAME_VALUES] = {"same-values", read_among, TRAIT_AGREEMENT | TRAIT_OF_VALUES},
-    [EXPECT_PRUNED] = {"pruned", read_count, TRAIT_EACH | TRAIT_OF_MEMBERS},
+    [EXPECT_CLOCK] = {"clock", read_clock, TRAIT_OF_WRITES | TRAIT_OF_CLOCKS},
+    [EXPECT_RELATION] = {"relation", read_relation, TRAIT_OF_WRITES},
+    [EXPECT_EVENTS] = {"events", read_count, TRAIT_OF_WRITES | TRAIT_EACH},
+    [EXPECT_DELIVERIES] = {"deliveries", read_count, TRAIT_OF_WRITES},
+    [EXPECT_CONCURRENT] = {"concurrent", read_pairs, TRAIT_OF_WRITES},
+    [EXPECT_VALUES] = {"values", reader_read_values,
+                       TRAIT_OF_WRITES | TRAIT_EACH | TRAIT_OF_VALUES},
+    [EXPECT_SAME_VALUES] = {"same-values", read_among,
+                            TRAIT_OF_WRITES | TRAIT_AGREEMENT | TRAIT_OF_VALUES},
+    [EXPECT_PRUNED] = {"pruned", read_count, TRAIT_OF_WRITES | TRAIT_EACH | TRAIT_OF_MEMBERS},
     [EXPECT_MEMBER] = {"member", read_member, TRAIT_EACH | TRAIT_OF_MEMBERS},
     [EXPECT_LATENCY] = {"latency", read_latency, TRAIT_FINAL},
     [EXPECT_DATAGRAMS] = {"datagrams", read_datagrams, TRAIT_FINAL | TRAIT_OF_TRAFFIC},
-    [EXPECT_OUTPUT] = {"output", reader_read_output, TRAIT_OF_OUTPUT, ABILITY_COMMANDS},
+    [EXPECT_OUTPUT] = {"output", reader_read_output, TRAIT_OF_WRITES | TRAIT_OF_OUTPUT,
+                       ABILITY_COMMANDS},
     [EXPECT_EXIT] = {"exit", read_exit, TRAIT_EACH},
     [EXPECT_READY] = {"ready", read_among, TRAIT_EACH | TRAIT_OF_STATE},
     [EXPECT_HEALTHY] = {"healthy", read_among, TRAIT_EACH | TRAIT_OF_STATE},
     [EXPECT_STORE] = {"store", read_store, TRAIT_EACH | TRAIT_OF_STATE},
     [EXPECT_SENT] = {"sent", read_count, TRAIT_EACH | TRAIT_OF_STATE},
-    [EXPECT_REFUSED] = {"refused", read_count, TRAIT_EACH},
+    [EXPECT_REFUSED] = {"refused", read_count, TRAIT_OF_WRITES | TRAIT_EACH},
 };
 
 static void refuse_name(struct script_reader *reader, const struct token *token)

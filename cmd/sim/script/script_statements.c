@@ -578,6 +578,11 @@ static void read_nat(struct script_reader *reader, struct statement *statement)
             reader, "another node, off, or how long a mapping lasts", 1, SCRIPT_DAY_MS);
 }
 
+static void read_wait(struct script_reader *reader, struct statement *statement)
+{
+    statement->time_ms = reader_need_time(reader, "how long to pause", 0, SCRIPT_TIME_MAX);
+}
+
 static void read_name(struct script_reader *reader, struct statement *statement)
 {
     statement->nodes = node_set_of(reader_need_node(reader));
@@ -668,6 +673,7 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_RESTORABLE] = {"restorable", reader_need_subject, SETTING},
     [STATEMENT_PUSH] = {"push", read_switch, SETTING},
     [STATEMENT_EXCHANGE] = {"exchange", read_switch, SETTING},
+    [STATEMENT_SLOWDOWN] = {"slowdown", read_switch, SETTING},
     [STATEMENT_PERSISTENCE] = {"persistence", read_switch, SETTING, ABILITY_FORGETTING},
     [STATEMENT_FANOUT] = {"fanout", read_fanout, SETTING},
     [STATEMENT_CHOICE] = {"choice", read_choice, SETTING},
@@ -721,6 +727,9 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_CONFIG] = {"config", reader_read_config, TRAIT_EARLY | TRAIT_ONCE},
     [STATEMENT_REBOOT] = {"reboot", reader_need_choice, PROCESS_FAULT | TRAIT_PATIENT,
                           ABILITY_HOSTS, .fits = UP, .leaves = PROCESS_UP},
+    [STATEMENT_RESTART] = {"restart", reader_need_choice, PROCESS_FAULT | TRAIT_PATIENT, .fits = UP,
+                           .leaves = PROCESS_UP},
+    [STATEMENT_WAIT] = {"wait", read_wait, TRAIT_ONCE},
     [STATEMENT_NAT] = {"nat", read_nat, TRAIT_EARLY, ABILITY_HOSTS},
     [STATEMENT_ACCESS] = {"access", read_access, CLOCK_FAULT, ABILITY_HOSTS},
     [STATEMENT_MOVE] = {"move", reader_need_choice, .needs = ABILITY_HOSTS},
@@ -758,7 +767,8 @@ void reader_read_statement(struct script_reader *reader, struct statement *state
             "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
             "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
             "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
-            "run, config, reboot, nat, access, move, name, invite, gossip or expect");
+            "run, config, reboot, nat, access, move, name, invite, gossip, restart, wait, slowdown "
+            "or expect");
         return;
     }
     statement->kind = (enum statement_kind)kind;

@@ -409,6 +409,11 @@ struct node_set reader_need_nodes(struct script_reader *reader, bool *ret_is_all
 
 void reader_need_subject(struct script_reader *reader, struct statement *statement)
 {
+    if (statement->kind == STATEMENT_EXPECT && reader_take_free_word(reader, "running")) {
+        reader_assume_all(reader, statement);
+        statement->spares_down = true;
+        return;
+    }
     statement->is_all = false;
     statement->nodes = reader_need_nodes(reader, &statement->is_all);
 }
