@@ -63,7 +63,11 @@ static void find_watched(struct gossip_node *node)
 static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t due = peer_keep_due(peer);
-    uint64_t pause = most(least(node->pace.interval_ms, WATCH_MS), node->options.period_ms);
+    /* With a fixed period, only the rounds shall spread events. So the node probes as rarely as an
+     * idle one, and no peer has to lean on it, because each asks in every period. */
+    bool is_fixed = (node->lasting.without & WITHOUT_SLOWDOWN) != 0;
+    uint64_t pause = most(is_fixed ? WATCH_MS : least(node->pace.interval_ms, WATCH_MS),
+                          node->options.period_ms);
 
     if (node->options.probe_ms != 0)
         pause = least(pause, node->options.probe_ms);
@@ -74,7 +78,7 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
     if (peer->put_off_ms > peer->asked_ms)
         due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
                                peer->put_off_ms + node_periods(node, CROWD_PERIODS)));
-    if (peer_leans(peer) && peer->in_step_number != node->delivery)
+    if (!is_fixed && peer_leans(peer) && peer->in_step_number != node->delivery)
         due = least(due, peer->asked_ms + most(node->options.period_ms, peer_least_pause(peer)));
     return most(due, flow_busy_until(node, peer));
 }

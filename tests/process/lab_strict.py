@@ -130,6 +130,17 @@ class StrictTest(labs.LabTest):
                       "--seeds", "1..25")
             self.assertEqual("logarithmic" in self.read("figure.svg"), is_log, self.out)
 
+    def test_a_fixed_period_has_one_exchange_a_node(self):
+        def exchanges(slowdown):
+            self.verdict(f"nodes 16\npush off\nslowdown {slowdown}\nat 3m publish n1\n{AGREE}\nwait 1s\n", "sim")
+            begun = [line["time_ms"] for line in self.lines("exchanges.jsonl")]
+            return sum(120000 <= ms < 180000 for ms in begun) / 16 / 60, sum(180000 <= ms < 180050 for ms in begun)
+
+        idle, at_once = exchanges("off")
+        self.assertAlmostEqual(idle, 1, delta=0.06)
+        self.assertLess(at_once, 5)
+        self.assertLess(exchanges("on")[0], 0.2)
+
     def test_failures_say_what_differs(self):
         checks = self.verdict("nodes 10\nat 20s partition n10 | *\npublish n1\nexpect converged within 5s\n"
                               "expect member n2 silent on n1\n", "sim", code=NO)["checks"]
