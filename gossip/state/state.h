@@ -164,19 +164,31 @@ struct spread_gathered {
     uint64_t next_ms; /* When the next push is due. */
 };
 
+/* What a full line sends less often: requests for receipts, and lists of authors in digests. */
+enum routine { ROUTINE_RECEIPTS, ROUTINE_LISTS, ROUTINES };
+
 /* What the node knows of its own line: uplink.c. */
 struct uplink {
     struct second {
         uint64_t begun_ms;
         uint64_t bytes;
-    } acked, written;   /* In the present second: by all peers, and new events for them. */
-    uint64_t capacity;  /* The most bytes that were acked in one second lately. */
-    uint64_t judged_ms; /* When we last looked at the flows. */
+        uint64_t before; /* The bytes of the second before. */
+    } acked, written;    /* In the present second: by all peers, and new events for them. */
+    uint64_t demand;     /* The bytes of the new events of about the last two seconds. */
+    uint64_t written_ms; /* When there last were any. */
+    uint64_t capacity;   /* The most bytes that were acked in one second lately. */
+    uint64_t judged_ms;  /* When we last looked at the flows. */
     bool is_narrow;
-    uint64_t found_ms;  /* When it last became so. */
-    uint64_t needed_ms; /* When direct pushes last would not have fitted; 0: never. */
-    uint64_t trial_ms;  /* When a narrow node tries direct pushes again. */
-    unsigned trials;    /* Such trials that have failed in a row. */
+    uint64_t found_ms;             /* When it last became so. */
+    uint64_t needed_ms;            /* When direct pushes last would not have fitted; 0: never. */
+    uint64_t trial_ms;             /* When a narrow node tries direct pushes again. */
+    unsigned trials;               /* Such trials that have failed in a row. */
+    uint64_t routine_ms[ROUTINES]; /* When a full line has room for each again. */
+};
+
+/* sync/slots.h */
+struct slots {
+    uint64_t takeover_ms; /* Until then no further peer takes a slot from others. */
 };
 
 /* The own events that a peer passes on for us: forward.c. There is a monitor exactly if there is a
@@ -338,6 +350,7 @@ struct gossip_node {
     struct pulls pulls;
     struct flows flows;
     struct uplink uplink;
+    struct slots slots;
     struct forwarding forwarding;
     struct inquiries inquiries;
     struct goals goals;

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/history/departure.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
@@ -27,7 +28,9 @@
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/record_search.h"
 #include "gossip/sync/records_first.h"
+#include "gossip/sync/slots.h"
 #include "gossip/sync/spread.h"
+#include "gossip/sync/uplink.h"
 #include "gossip/sync/walk.h"
 
 enum {
@@ -37,6 +40,7 @@ enum {
     LACKED_IF_NEW = 15,
     CALM_PERIODS = 2,
     REVISITS_MAX = 3,
+    ENTRY_BYTES = 30, /* About what one author takes in a list. */
 };
 
 static void roots(struct gossip_node *node, const uint8_t *exchange, struct digest_roots *ret_roots)
@@ -266,6 +270,16 @@ static bool list_all(struct gossip_node *node, struct peer *peer, const struct o
     return true;
 }
 
+/* On a full line most peers get only the roots, since we would turn their pulls away. They still
+ * learn that we are there, and our own exchanges show us what they have. */
+static bool has_room_for_list(struct gossip_node *node, const struct peer *peer,
+                              const struct opening *opening)
+{
+    return opening->asks_for_list || slots_was_served(node, peer) ||
+           uplink_take_routine(node, ROUTINE_LISTS,
+                               least(node->authors.count * ENTRY_BYTES, LIST_ROOM));
+}
+
 static int answer(struct gossip_node *node, uint32_t number, const struct wire_digest *theirs,
                   const struct opening *opening)
 {
@@ -274,6 +288,7 @@ static int answer(struct gossip_node *node, uint32_t number, const struct wire_d
     struct digest_roots own;
     struct list list;
     bool walks = false;
+    bool records_differ;
     int error;
 
     roots(node, theirs->exchange, &own);
@@ -282,11 +297,9 @@ static int answer(struct gossip_node *node, uint32_t number, const struct wire_d
         return error;
     if (!is_settled(node, peer))
         node_wake(node);
-    if (!peer->in_step) {
-        walks =
-            list_all(node, peer, opening,
-                     memcmp(own.records_root, theirs->records_root, sizeof(own.records_root)) != 0,
-                     &list, &digest);
+    records_differ = memcmp(own.records_root, theirs->records_root, sizeof(own.records_root)) != 0;
+    if (!peer->in_step && (records_differ || has_room_for_list(node, peer, opening))) {
+        walks = list_all(node, peer, opening, records_differ, &list, &digest);
         peer->answered = true;
         memcpy(peer->answered_exchange, theirs->exchange, GOSSIP_NONCE_SIZE);
     }

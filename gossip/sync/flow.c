@@ -10,6 +10,7 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/serve.h"
+#include "gossip/sync/slots.h"
 #include "gossip/sync/uplink.h"
 
 enum {
@@ -22,7 +23,6 @@ enum {
     ACK_BYTES_MOST = 16 * 1150,
     /* The limit for waiting chunks of pages. An honest peer asks for less at once. */
     CHUNKS_BYTES = 512 << 10,
-    ACK_BYTES_PUSHED = 4 * ACK_BYTES,
     EAGER_MS = 30000,
     /* With a round trip below this, the sender's window is large, so we can ack its pushes less
      * often. */
@@ -127,6 +127,7 @@ static void drop(struct gossip_node *node, struct packets *list,
 
 static void end_answer(struct gossip_node *node, struct flow *flow)
 {
+    slots_note_end(node, flow->peer);
     drop(node, &flow->waiting, is_answer);
     drop(node, &flow->lost, NULL);
     for (struct packet *packet = flow->flying.first; packet != NULL; packet = packet->next)
@@ -309,7 +310,7 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
             flow->acked += packet->bytes;
             uplink_note_acked(node, packet->bytes);
             flow->open -= is_answer(packet);
-            flow->stirred_ms = node->now_ms;
+            flow->stirred_ms = flow->unacked_ms = node->now_ms;
             flow->probes = 0;
             destroy_packet(node, take(&flow->flying, before));
         } else if (!congestion_is_late(congestion, age_ms) ||
@@ -334,8 +335,7 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
  * because the first may just have overtaken the pull. */
 static int end_idle_pull(struct gossip_node *node, struct flow *flow, uint64_t request)
 {
-    bool is_idle =
-        request != 0 && (request != flow->request || (flow->open == 0 && flow->rest_count == 0));
+    bool is_idle = request != 0 && (request != flow->request || !flow_is_answering(flow));
     bool is_again = is_idle && request == flow->idle_request;
 
     flow->idle_request = is_idle && !is_again ? request : 0;
@@ -433,6 +433,8 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
     error = node_send(node, flow->peer->number, packet->kind, message.data, message.size);
     packet->last = flow->peer->counter;
     packet->sent_ms = flow->stirred_ms = node->now_ms;
+    if (flow->flying.bytes < ACK_BYTES_PUSHED)
+        flow->unacked_ms = node->now_ms; /* The peer need not ack so little. */
     append(&flow->flying, packet);
     flow->send_us = flow->flying.bytes < flow->congestion.burst ||
                             (is_push(packet) && flow->congestion.caution == 0)
@@ -731,6 +733,8 @@ static int tend(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
 
     if (flow->must_ack || (flow->ack_ms != 0 && flow->ack_ms <= node->now_ms))
         error = send_ack(node, flow, false);
+    if (flow_is_answering(flow) && !slots_keep_answer(node, flow->peer))
+        end_answer(node, flow);
     if (error >= 0)
         error = pump(node, flow, due_ms);
     if (flow->ack_ms != 0)

@@ -8,12 +8,16 @@
 #ifndef GOSSIP_FLOW_H
 #define GOSSIP_FLOW_H
 
+#include "gossip/format/ack.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/congestion.h"
 
 /* A node signals that it sends acks by asking for exactly this many events in a pull. Older nodes
  * just read the number as the largest window. */
 enum { FLOW_PULL_EVENTS = GOSSIP_WINDOW_EVENTS + 1 };
+
+/* A node acks pushes after this many bytes at the latest. */
+enum { ACK_BYTES_PUSHED = 4 * ACK_BYTES };
 
 struct packets {
     struct packet *first;
@@ -60,6 +64,15 @@ struct flow {
     /* The pull that the peer's last ack said it waits for, although we were not answering it; or
      * 0. */
     uint64_t idle_request;
+    /* Whether the answer has a slot on a narrow line, and since when: slots.h. */
+    enum { SLOT_UNASKED, SLOT_HELD, SLOT_RESERVED, SLOT_NEEDLESS } slot;
+    uint64_t slot_ms;
+    struct slot_wait {
+        uint8_t author[GOSSIP_ID_SIZE];
+        uint64_t first;  /* The event for which we turned the peer away; 0: none. */
+        uint64_t due_ms; /* When it may take a slot from others. */
+    } wait;
+    uint64_t unacked_ms; /* Since when parts are on their way, and none is acked. */
 
     /* What we have received from the peer, and must ack. */
     size_t unacked;
@@ -74,6 +87,11 @@ struct flow {
 static inline bool flow_answers(const struct flow *flow, uint64_t request)
 {
     return request != 0 && request == flow->request;
+}
+
+static inline bool flow_is_answering(const struct flow *flow)
+{
+    return flow->open > 0 || flow->rest_count > 0;
 }
 
 /* The flow of a peer, made at the first call; NULL if there is no memory. */

@@ -154,15 +154,16 @@ static bool is_asked(const struct gossip_node *node, const struct peer *peer)
 
 static bool is_writing(const struct gossip_node *node)
 {
-    return node->now_ms - node->uplink.judged_ms < TICK_MS;
+    return node->now_ms - node->uplink.written_ms < TICK_MS;
 }
 
 /* A node that does not write asks each peer only until it has answered once, and only a few times.
- */
+ * A writer tries as often again after each pause, since a full line loses many questions. */
 static bool is_worth_asking(const struct gossip_node *node, const struct peer *peer)
 {
     const struct forward_peer *forward = &peer->spread.forward;
-    bool is_first = forward->fitness == FITNESS_UNKNOWN && forward->offers < OFFERS_MAX;
+    bool is_first = forward->fitness == FITNESS_UNKNOWN &&
+                    (forward->offers == 0 || forward->offers % OFFERS_MAX != 0);
 
     if (fitness_of(node, peer) != FITNESS_UNKNOWN || is_asked(node, peer) ||
         !peer_can(peer, CAN_FORWARD))

@@ -13,12 +13,14 @@
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pruned_branch.h"
 #include "gossip/sync/reports.h"
+#include "gossip/sync/uplink.h"
 
 enum {
     AUTHORS_MAX = 24, /* So many authors fit into the datagram of one receipt. */
     ASKED_SIZE = GOSSIP_ID_SIZE + 8,
     HASH_COST = 4096, /* Reading one event's hash is charged to the asker as this many bytes. */
     FIRST_PAUSE_MS = 4,
+    ASKING_BYTES = 400, /* About what a request and its receipt take together. */
     FLOOR_FIRST_PERIODS = 30,
     /* A peer that sends digests but has left so many requests unanswered does not know them. */
     UNANSWERED_MAX = 12,
@@ -169,8 +171,10 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     if (peer->state != GOSSIP_PEER_ALIVE ||
         (holdings->asking.asked_ms != 0 && passed_ms < node->options.period_ms))
         return GOSSIP_OK;
-    return why_ask(node, peer, is_long_ago) != NULL ? receipts_ask(node, number)
-                                                    : audit_review(node, number);
+    if (why_ask(node, peer, is_long_ago) == NULL)
+        return audit_review(node, number);
+    return uplink_take_routine(node, ROUTINE_RECEIPTS, ASKING_BYTES) ? receipts_ask(node, number)
+                                                                     : GOSSIP_OK;
 }
 
 /* A number that changes when our values may have changed without an event, so that peers compare

@@ -18,6 +18,7 @@
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
 #include "gossip/sync/pull.h"
+#include "gossip/sync/slots.h"
 #include "gossip/sync/window.h"
 
 enum {
@@ -557,6 +558,8 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
         return GOSSIP_DATAGRAM_LIMITED;
     withhold(node, peer, &copy);
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
+    if (*ret_error >= 0 && !slots_admit_answer(node, peer, &copy))
+        copy.want_count = 0;
     if (*ret_error >= 0)
         *ret_error = serve_window(node, peer->flow, &copy);
     return GOSSIP_DATAGRAM_ACCEPTED;

@@ -16,6 +16,7 @@
 #include "gossip/sync/relay.h"
 #include "gossip/sync/reports.h"
 #include "gossip/sync/serve.h"
+#include "gossip/sync/slots.h"
 #include "gossip/sync/uplink.h"
 #include "gossip/sync/window.h"
 
@@ -425,6 +426,8 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
          * has all earlier events of this author may only be stuck on another author. */
         if (lacks_takes_nothing(node, peer) &&
             gossip_vclock_get(&peer->holdings.clock, number) + 1 < first)
+            continue;
+        if (audience == TO_ALL && !slots_admit_push(node, peer, receivers, count))
             continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
             plan_check(node, peer);

@@ -14,6 +14,12 @@ enum {
     /* What a push adds to its events: a box, the head of a run, a hash and a seal. */
     PUSH_OVERHEAD = 280,
     CALM_MS = 30000,
+    DEMAND_MS = 2000,
+    FRAMED_PERCENT = 120, /* Events in full datagrams, by their own bytes. */
+    ACK_LATE_MS = 1000,   /* An ack that takes so much longer than an exchange is overdue. */
+    MANY_FLOWS = 8,
+    ROUTINE_PART = 16, /* Each kind of routine may take one byte in so many. */
+    ROUTINE_PAUSE_MOST_MS = 4000,
     TRIAL_FIRST_MS = 120000,
     TRIAL_DOUBLINGS = 3,
     REMEMBERED_MS = 600000,
@@ -30,7 +36,9 @@ static bool count(struct second *second, uint64_t now_ms, uint64_t bytes)
     bool is_new = now_ms - second->begun_ms >= SECOND_MS;
 
     if (is_new)
-        *second = (struct second){.begun_ms = now_ms};
+        *second = (struct second){
+            .begun_ms = now_ms,
+            .before = now_ms - second->begun_ms < 2 * SECOND_MS ? second->bytes : 0};
     second->bytes += bytes;
     return is_new;
 }
@@ -44,40 +52,76 @@ void uplink_note_acked(struct gossip_node *node, uint64_t bytes)
     uplink->capacity = most(uplink->capacity, uplink->acked.bytes);
 }
 
-/* Counts the alive peers, and those whose flows were congested since that time. */
-static size_t count_peers(const struct gossip_node *node, uint64_t since_ms, size_t *ret_congested)
+static bool is_congested(const struct gossip_node *node, const struct peer *peer, uint64_t since_ms)
 {
-    size_t alive = 0;
+    const struct flow *flow = peer->flow;
 
-    *ret_congested = 0;
+    if (flow == NULL)
+        return false;
+    /* If the line loses nearly everything, no round of a flow ends. Acks stay out, and probes go
+     * unanswered. */
+    return flow->congested_ms > since_ms || flow->probes >= 2 ||
+           (peer->acks && flow->flying.bytes >= ACK_BYTES_PUSHED + ACK_BYTES &&
+            node->now_ms - flow->unacked_ms > peer->near_ms + ACK_LATE_MS);
+}
+
+/* The alive peers, those that we have sent parts to since some time, and those whose flows were
+ * congested. */
+struct census {
+    size_t alive;
+    size_t used;
+    size_t congested;
+};
+
+static struct census count_peers(const struct gossip_node *node, uint64_t since_ms)
+{
+    struct census census = {0};
+
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state != GOSSIP_PEER_ALIVE)
             continue;
-        alive++;
-        /* If the line loses nearly everything, no round of a flow ends. Probes go unanswered. */
-        *ret_congested +=
-            peer->flow != NULL && (peer->flow->congested_ms > since_ms || peer->flow->probes >= 2);
+        census.alive++;
+        census.used += peer->flow != NULL && peer->flow->stirred_ms > since_ms;
+        census.congested += is_congested(node, peer, since_ms);
     }
-    return alive;
+    return census;
 }
 
-void uplink_note_events(struct gossip_node *node, uint64_t bytes)
+/* What one copy of the new events takes of the line, in bytes a second. */
+static uint64_t demand_rate(const struct gossip_node *node)
+{
+    uint64_t age_ms = node->now_ms - node->uplink.written_ms;
+
+    return node->uplink.demand * SECOND_MS / (DEMAND_MS + age_ms) * FRAMED_PERCENT / 100;
+}
+
+static bool is_full(const struct gossip_node *node, struct census census)
+{
+    uint64_t rate_max = node->options.rate_max;
+
+    /* Under this limit events wait in the node, and no flow meets a queue. */
+    if (rate_max != 0 && census.alive > 1 && demand_rate(node) * census.alive > rate_max)
+        return true;
+    /* In a large cluster a node pushes only to some peers (relay.h). */
+    if (census.congested >= MANY_FLOWS && 4 * census.congested > 3 * census.used)
+        return true;
+    return 2 * census.congested > census.alive;
+}
+
+/* Flows count if they were congested within the last span_ms. */
+static void judge(struct gossip_node *node, uint64_t span_ms)
 {
     struct uplink *uplink = &node->uplink;
     uint64_t now_ms = node->now_ms;
-    uint64_t span_ms = least(most(now_ms - uplink->judged_ms, TOGETHER_CONGESTED_MS), CALM_MS);
-    uint64_t since_ms = now_ms - least(now_ms, span_ms);
-    size_t congested;
-    size_t alive;
+    struct census census;
 
-    count(&uplink->written, now_ms, bytes + PUSH_OVERHEAD);
     if (now_ms - uplink->judged_ms < JUDGE_PAUSE_MS)
         return;
     uplink->judged_ms = now_ms;
-    alive = count_peers(node, since_ms, &congested);
-    if (!uplink->is_narrow && 2 * congested > alive && uplink->capacity < WIDE_RATE) {
+    census = count_peers(node, now_ms - least(now_ms, span_ms));
+    if (!uplink->is_narrow && is_full(node, census) && uplink->capacity < WIDE_RATE) {
         uplink->trials = uplink_was_narrow(node) ? uplink->trials + 1 : 0;
         uplink->trial_ms = now_ms + (TRIAL_FIRST_MS << least(uplink->trials, TRIAL_DOUBLINGS));
         uplink->is_narrow = true;
@@ -85,9 +129,48 @@ void uplink_note_events(struct gossip_node *node, uint64_t bytes)
     }
     if (!uplink->is_narrow)
         return;
-    if (2 * uplink->written.bytes * alive > uplink->capacity)
+    if (now_ms - uplink->written_ms < SECOND_MS &&
+        2 * uplink->written.bytes * census.alive > uplink->capacity)
         uplink->needed_ms = now_ms;
+    /* If even the few flows of a narrow line meet a queue, a trial would only jam it. */
+    if (census.congested > 0)
+        uplink->trial_ms = most(uplink->trial_ms, now_ms + TRIAL_FIRST_MS / 2);
     uplink->is_narrow = now_ms - uplink->needed_ms < CALM_MS && now_ms < uplink->trial_ms;
+}
+
+void uplink_judge(struct gossip_node *node)
+{
+    judge(node, TOGETHER_CONGESTED_MS);
+}
+
+void uplink_note_events(struct gossip_node *node, uint64_t bytes)
+{
+    struct uplink *uplink = &node->uplink;
+    uint64_t pause_ms = node->now_ms - uplink->written_ms;
+
+    uplink->demand = uplink->demand * DEMAND_MS / (DEMAND_MS + pause_ms) + bytes;
+    uplink->written_ms = node->now_ms;
+    count(&uplink->written, node->now_ms, bytes + PUSH_OVERHEAD);
+    judge(node, least(most(pause_ms, TOGETHER_CONGESTED_MS), CALM_MS));
+}
+
+void uplink_note_full(struct gossip_node *node)
+{
+    node->uplink.needed_ms = node->now_ms;
+}
+
+bool uplink_is_busy(const struct gossip_node *node)
+{
+    const struct second *acked = &node->uplink.acked;
+
+    return node->now_ms - acked->begun_ms < 2 * SECOND_MS &&
+           2 * most(acked->bytes, acked->before) >= node->uplink.capacity;
+}
+
+uint64_t uplink_copies(const struct gossip_node *node)
+{
+    return node->uplink.is_narrow ? node->uplink.capacity / 2 / (demand_rate(node) + 1)
+                                  : UINT64_MAX;
 }
 
 bool uplink_is_dear(const struct gossip_node *node)
@@ -107,4 +190,17 @@ uint64_t uplink_gather_ms(const struct gossip_node *node)
     if (!node->uplink.is_narrow)
         return uplink_is_dear(node) ? GATHER_UNKNOWN_MS : 0;
     return least(most(ms, GATHER_LEAST_MS), GATHER_MOST_MS);
+}
+
+bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes)
+{
+    struct uplink *uplink = &node->uplink;
+    uint64_t pause_ms = ROUTINE_PART * bytes * SECOND_MS / (uplink->capacity + 1);
+
+    if (!uplink->is_narrow || node->now_ms - uplink->needed_ms > TOGETHER_CONGESTED_MS)
+        return true;
+    if (node->now_ms < uplink->routine_ms[routine])
+        return false;
+    uplink->routine_ms[routine] = node->now_ms + least(pause_ms, ROUTINE_PAUSE_MOST_MS);
+    return true;
 }

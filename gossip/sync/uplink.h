@@ -1,14 +1,17 @@
 /*
- * The uplink: is the node's own line too narrow for what it pushes? Congestion control sees each
+ * The uplink: is the node's own line too narrow for what it sends? Congestion control sees each
  * peer alone (congestion.h), but a site has one line for all of them.
  *
  * If the flows to most peers are congested at the same time, the queue is probably at our end. The
  * line then counts as narrow, and what the peers acked in the best second is its capacity. A narrow
- * writer gathers its events into full datagrams, and sends one copy of them (forward.h).
+ * writer gathers its events into full datagrams, and sends one copy of them (forward.h). A narrow
+ * node serves few peers at a time (slots.h). The line also counts as narrow if direct pushes would
+ * exceed options.rate_max.
  *
  * The line counts as wide again once direct pushes would have needed less than half of the capacity
  * for a while. The line itself may also get better, which only a trial shows. So a node that keeps
- * writing tries direct pushes again after two minutes, and then less and less often.
+ * writing tries direct pushes again after two minutes, and then less and less often. It
+ * puts the trial off while any of its flows is congested.
  */
 #ifndef GOSSIP_UPLINK_H
 #define GOSSIP_UPLINK_H
@@ -21,6 +24,18 @@ void uplink_note_acked(struct gossip_node *node, uint64_t bytes);
 /* The node has new events of this size for all its peers. Judges the line. */
 void uplink_note_events(struct gossip_node *node, uint64_t bytes);
 
+/* Judges the line, at most ten times a second. */
+void uplink_judge(struct gossip_node *node);
+
+/* The narrow line has had no room for a peer, so it stays narrow for a while. */
+void uplink_note_full(struct gossip_node *node);
+
+/* Whether the peers have lately acked at least half of the capacity. */
+bool uplink_is_busy(const struct gossip_node *node);
+
+/* How many copies of the new events fill half of a narrow line; UINT64_MAX on a wide one. */
+uint64_t uplink_copies(const struct gossip_node *node);
+
 /* Whether the node should send as few bytes as it can: its line is narrow, or paid by the byte. */
 bool uplink_is_dear(const struct gossip_node *node);
 
@@ -29,5 +44,9 @@ bool uplink_was_narrow(const struct gossip_node *node);
 
 /* How long own events wait for more on a dear line, so that they share datagrams and a seal. */
 uint64_t uplink_gather_ms(const struct gossip_node *node);
+
+/* Whether the line has room for so many bytes of a routine that comes again anyway. Counts them.
+ * Each peer causes such bytes in each period, so they alone could fill a narrow line. */
+bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes);
 
 #endif

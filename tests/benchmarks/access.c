@@ -29,6 +29,7 @@ static const struct row {
     unsigned percent; /* and needs so much of its uplink for that. */
     bool has_all;     /* All nodes have such a link. */
     bool is_star;
+    bool is_backlog; /* The site has written the bytes while its line was down. */
 } rows[] = {
     {"1 Mbit/s", &megabit, 200, .percent = 50},
     {"1 Mbit/s", &megabit, 60000, .percent = 50},
@@ -51,11 +52,15 @@ static const struct row {
     {"2g", &access_profiles[ACCESS_2G], MEGABYTE, MEGABYTE},
     {"awful", &access_profiles[ACCESS_AWFUL], MEGABYTE, 9 * MEGABYTE},
     {"lte", &access_profiles[ACCESS_LTE], 60000, 12 * MEGABYTE},
+    {"all on lte", &access_profiles[ACCESS_LTE], 60000, 12 * MEGABYTE, .has_all = true},
     {"wifi", &access_profiles[ACCESS_WIFI], 60000, 12 * MEGABYTE},
     {"satellite", &access_profiles[ACCESS_SATELLITE], 60000, 12 * MEGABYTE},
     {"bufferbloat", &access_profiles[ACCESS_BUFFERBLOAT], 60000, 12 * MEGABYTE},
     {"asymmetric", &access_profiles[ACCESS_ASYMMETRIC], 60000, 12 * MEGABYTE},
     {"16/0.5 Mbit/s", &half_megabit_up, 60000, 12 * MEGABYTE},
+    {"2g", &access_profiles[ACCESS_2G], 200, MEGABYTE, .is_backlog = true},
+    {"asymmetric", &access_profiles[ACCESS_ASYMMETRIC], 60000, MEGABYTE, .is_backlog = true},
+    {"lte", &access_profiles[ACCESS_LTE], 60000, 12 * MEGABYTE, .is_backlog = true},
 };
 
 static void measure(const struct row *row, const char *name, unsigned nodes, uint64_t seed)
@@ -68,17 +73,21 @@ static void measure(const struct row *row, const char *name, unsigned nodes, uin
     if (row->is_star)
         site_make_star(world);
     site_connect(world, row->site, row->has_all ? row->site : &none);
-    figures = count > 0
-                  ? site_catch_up(world, count, row->size)
-                  : site_write(world, &(struct site_writing){
-                                          row->size, (uint64_t)row->site->up * row->percent / 100,
+    if (row->is_backlog)
+        figures = site_return(world, count, row->size);
+    else if (count > 0)
+        figures = site_catch_up(world, count, row->size);
+    else
+        figures = site_write(
+            world, &(struct site_writing){row->size, (uint64_t)row->site->up * row->percent / 100,
                                           SKIPPED_MS, WRITING_MS});
     require(figures.is_done ? GOSSIP_OK : GOSSIP_ERR_LIMIT, "not all nodes have got the events");
     printf("{\"row\": \"%s\", \"up\": %" PRIu64 ", \"down\": %" PRIu64 ", \"queued_ms\": %" PRIu64,
            name, figures.up_percent, figures.down_percent, figures.queued_ms);
     if (count > 0)
         printf(", \"time\": %" PRIu64 "}\n",
-               figures.took_ms * row->site->down / 10 / site_needed(count, row->size));
+               figures.took_ms * (row->is_backlog ? row->site->up : row->site->down) / 10 /
+                   site_needed(count, row->size));
     else
         printf(", \"median_ms\": %" PRIu64 ", \"longest_ms\": %" PRIu64 "}\n", figures.median_ms,
                figures.longest_ms);
@@ -100,8 +109,8 @@ int main(int argc, char **argv)
         char name[128];
 
         if (row->bytes > 0)
-            snprintf(name, sizeof(name), "catch-up, %s, %zu B, %u nodes", row->link, row->size,
-                     nodes);
+            snprintf(name, sizeof(name), "%s, %s, %zu B, %u nodes",
+                     row->is_backlog ? "backlog" : "catch-up", row->link, row->size, nodes);
         else
             snprintf(name, sizeof(name), "writer, %s, %zu B, %u %%, %u nodes", row->link, row->size,
                      row->percent, nodes);

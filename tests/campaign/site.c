@@ -183,3 +183,22 @@ struct site_figures site_catch_up(struct world *world, uint64_t count, size_t si
     world_start(world, site_node(world));
     return finish(world, before, site_needed(count, size), false);
 }
+
+void site_write_offline(struct world *world, uint64_t count, size_t size)
+{
+    uint8_t *payload = room_new(size);
+
+    world_isolate(world, site_node(world));
+    world_run(world, MINUTE_MS);
+    for (uint64_t i = 0; i < count; i++)
+        write_event(world, site_node(world), payload, size);
+    free(payload);
+    world_run(world, MINUTE_MS);
+    world_rejoin(world, site_node(world));
+}
+
+struct site_figures site_return(struct world *world, uint64_t count, size_t size)
+{
+    site_write_offline(world, count, size);
+    return finish(world, loads_of(world), site_needed(count, size), true);
+}

@@ -49,4 +49,10 @@ struct site_figures site_write(struct world *world, const struct site_writing *w
 /* The site is stopped while the first node writes these events, and then starts again. */
 struct site_figures site_catch_up(struct world *world, uint64_t count, size_t size);
 
+/* The site writes these events while its line is down. Then the line is up again. */
+void site_write_offline(struct world *world, uint64_t count, size_t size);
+
+/* The same, and waits until all nodes have the events. */
+struct site_figures site_return(struct world *world, uint64_t count, size_t size);
+
 #endif

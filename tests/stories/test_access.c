@@ -13,6 +13,7 @@
 
 #include "gossip/library/service.h"
 #include "gossip/state/state.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
 #include "tests/campaign/site.h"
 
@@ -329,6 +330,105 @@ static void peers_that_the_forwarder_does_not_hear_get_pushes(struct story *stor
     story_end(story);
 }
 
+static const struct virtual_access quarter_megabit = {.down = 2500 * ACCESS_KBIT,
+                                                      .up = 256 * ACCESS_KBIT,
+                                                      .queue_ms = ACCESS_QUEUE_MS,
+                                                      .latency_ms = 20};
+
+static void rate_limit_counts_as_a_narrow_line(struct story *story)
+{
+    struct world *world = begin(story, NODES, &wide);
+    struct site_figures figures;
+
+    core_of(world, SITE)->options.rate_max = megabit.up;
+    figures = fill_half(world, &megabit, 4000);
+    assert_in_range(figures.up_percent, 95, 150);
+    assert_in_range(figures.median_ms, 1, 1000);
+    story_end(story);
+}
+
+/* All peers ask for the backlog, and flows to all of them would overrun the line. */
+static void backlog_crosses_the_line_about_once(struct story *story)
+{
+    struct world *world = begin(story, story_is_short() ? NODES : 30, &quarter_megabit);
+    struct site_figures figures = site_return(world, 50, 40000);
+
+    assert_true(figures.is_done);
+    assert_in_range(figures.up_percent, 95, 250);
+    story_end(story);
+}
+
+/* The peer of the site that has a slot; NO_PEER if there is none. */
+static uint32_t find_holder(struct world *world)
+{
+    const struct peers *peers = &core_of(world, SITE)->peers;
+
+    for (uint32_t i = 0; i < peers->count; i++) {
+        const struct flow *flow = peers->items[i]->flow;
+
+        if (flow != NULL && flow->slot == SLOT_HELD && flow_is_answering(flow))
+            return i;
+    }
+    return NO_PEER;
+}
+
+static bool has_holder(struct world *world)
+{
+    return find_holder(world) != NO_PEER;
+}
+
+/* The backlog takes the line over two minutes. No node may wait that long for the next events. */
+static void peer_with_a_slot_cannot_hold_events_back(struct story *story)
+{
+    enum { PASSES_NOTHING, TRICKLES, DIES, WAYS };
+
+    for (unsigned way = 0; way < WAYS; way++) {
+        struct world *world = begin(story, NODES, &quarter_megabit);
+        struct story_lost lost = {.to = NODES};
+        uint64_t seq = 0;
+
+        site_write_offline(world, 4000, 1000);
+        assert_true(world_run_until(world, has_holder, 2 * STORY_MINUTE_MS));
+        world_run(world, 10 * STORY_SECOND_MS);
+        assert_true(world_run_until(world, has_holder, STORY_MINUTE_MS));
+        lost.from = node_of(world, find_holder(world));
+        if (way == PASSES_NOTHING)
+            world_set_tap(world, lose_large, &lost);
+        else if (way == TRICKLES)
+            virtual_network_set_access(
+                world_network(world), lost.from,
+                &(struct virtual_access){.down = 2000, .up = 2000, .queue_ms = 2000});
+        else
+            world_kill(world, lost.from, VIRTUAL_DAMAGE_NONE);
+        seq = story_have(world, (lost.from + 1) % SITE, SITE);
+        world_run(world, 30 * STORY_SECOND_MS);
+        if (!all_have(world, seq + 200, lost.from))
+            fail_msg("in way %u, some node has got fewer than 200 events in 30 s", way);
+        story_end(story);
+    }
+}
+
+/* Its peers do not hear each other, so the office must send each of them a copy. */
+static void narrow_office_serves_all_shops(struct story *story)
+{
+    enum { COUNT = 10, SIZE = 20000 };
+    unsigned nodes = story_is_short() ? NODES : 30;
+    struct world *world = begin(story, nodes, &quarter_megabit);
+    struct site_figures figures;
+
+    for (unsigned i = 0; i < site_node(world); i++) {
+        for (unsigned j = 0; j < i; j++)
+            story_unlink(world, i, j);
+    }
+    world_run(world, 5 * STORY_MINUTE_MS);
+    figures = site_return(world, COUNT, SIZE);
+    assert_true(figures.is_done);
+    assert_in_range(figures.up_percent / (nodes - 1), 95, 250);
+    assert_in_range(figures.took_ms / STORY_SECOND_MS, 1,
+                    30 + 2 * site_needed(COUNT, SIZE) * (nodes - 1) / quarter_megabit.up);
+    story_end(story);
+}
+
 static void slow_reader_fetches_each_event_once(struct story *story)
 {
     static const struct {
@@ -468,6 +568,10 @@ SITE_STORY(outage_does_not_end_forwarding)
 SITE_STORY(put_and_stop_needs_no_forwarder)
 SITE_STORY(write_that_waits_for_members_is_as_fast)
 SITE_STORY(peers_that_the_forwarder_does_not_hear_get_pushes)
+SITE_STORY(rate_limit_counts_as_a_narrow_line)
+SITE_STORY(backlog_crosses_the_line_about_once)
+SITE_STORY(peer_with_a_slot_cannot_hold_events_back)
+SITE_STORY(narrow_office_serves_all_shops)
 SITE_STORY(slow_reader_fetches_each_event_once)
 SITE_STORY(trickling_source_is_overtaken)
 SITE_STORY(large_runs_wait_for_a_lost_part)
@@ -497,6 +601,10 @@ int main(void)
         STORY_TEST(put_and_stop_needs_no_forwarder),
         STORY_TEST(write_that_waits_for_members_is_as_fast),
         STORY_TEST(peers_that_the_forwarder_does_not_hear_get_pushes),
+        STORY_TEST(rate_limit_counts_as_a_narrow_line),
+        STORY_TEST(backlog_crosses_the_line_about_once),
+        STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
+        STORY_TEST(narrow_office_serves_all_shops),
         STORY_TEST(slow_reader_fetches_each_event_once),
         STORY_TEST(trickling_source_is_overtaken),
         STORY_TEST(large_runs_wait_for_a_lost_part),

@@ -51,7 +51,7 @@ LAYERS = {
 SYNC_ROWS = [
     ["congestion", "window", "relay", "catch_up", "reboot", "records_first", "pruned_branch",
      "race", "uplink", "skew"],
-    ["forward"],
+    ["forward", "slots"],
     ["flow serve", "readiness"],
     ["spread", "pages"],
     ["pull", "audit", "authentication"],
@@ -201,6 +201,7 @@ FIELD_OWNERS = {
     "sync/pruned_branch": ["reissue.pages_ms"],
     "sync/forward": ["gossip_node.forwarding", "forwarding", "forward_peer", "forward_watch"],
     "sync/race": ["pull.race", "race_entry"],
+    "sync/slots": ["slots", "slot_wait"],
     "sync/uplink": ["uplink", "second"],
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],

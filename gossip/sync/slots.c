@@ -1,0 +1,169 @@
+#include "gossip/sync/slots.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/members/presence.h"
+#include "gossip/sync/flow.h"
+#include "gossip/sync/uplink.h"
+
+enum {
+    SECOND_MS = 1000,
+    /* An answer has this time and its round trip to make the line busy. */
+    START_MS = 1500,
+    /* In this time, exchanges bring a peer what others have got. */
+    SPREAD_MS = 3000,
+    QUEUE_MS = 100, /* What a line can usually queue. */
+};
+
+bool slots_admit_push(const struct gossip_node *node, const struct peer *peer,
+                      const uint32_t *receivers, size_t count)
+{
+    if (count < most(uplink_copies(node), node->receipts.is_hurried ? 2 : 1))
+        return true;
+    for (size_t i = 0; i < count; i++) {
+        if (!presence_are_apart(node->peers.items[receivers[i]], peer))
+            return false;
+    }
+    return true;
+}
+
+static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct flow *flow = peer->flow;
+
+    if (flow == NULL || peer->state != GOSSIP_PEER_ALIVE)
+        return false;
+    if (peer->number == node->forwarding.forwarder)
+        return flow->open > 0 || flow->pushes > 0;
+    if (flow->slot == SLOT_RESERVED)
+        return node->now_ms - flow->slot_ms < START_MS + peer_patience(peer);
+    return flow->slot == SLOT_HELD && flow_is_answering(flow);
+}
+
+/* Whether a peer with a slot makes use of the line, or may be about to. */
+static bool uses_slot(const struct gossip_node *node, const struct peer *peer)
+{
+    return uplink_is_busy(node) ||
+           (peer->number != node->forwarding.forwarder &&
+            node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
+}
+
+/* Returns whether the line has room for an answer to peer. *ret_bytes is what the others with a
+ * slot have under way. */
+static bool has_room(const struct gossip_node *node, const struct peer *peer, uint64_t *ret_bytes)
+{
+    uint64_t room = node->uplink.capacity * (peer->near_ms + QUEUE_MS) / SECOND_MS;
+    uint64_t windows = 0;
+    bool is_heard = false;
+
+    *ret_bytes = 0;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *other = node->peers.items[node->peers.met[i]];
+        const struct flow *flow = other->flow;
+
+        if (other == peer || !holds_slot(node, other))
+            continue;
+        *ret_bytes += flow->waiting.bytes + flow->lost.bytes + flow->flying.bytes;
+        /* Few acks can also mean that the line loses most of what we send. */
+        windows += uses_slot(node, other) ? WINDOW_LEAST : WINDOW_LEAST / 2;
+        is_heard = is_heard || (uses_slot(node, other) && !presence_are_apart(other, peer));
+    }
+    return peer->number == node->forwarding.forwarder || (!is_heard && windows <= room);
+}
+
+static bool asks_again(const struct slot_wait *wait, const struct wire_pull *pull)
+{
+    for (size_t i = 0; i < pull->want_count; i++) {
+        if (pull->wants[i].first == wait->first &&
+            memcmp(pull->wants[i].author, wait->author, GOSSIP_ID_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Notes that peer is turned away. Returns whether it has waited for long enough. */
+static bool is_overdue(struct gossip_node *node, struct peer *peer, const struct wire_pull *pull,
+                       uint64_t bytes)
+{
+    struct slot_wait *wait = &peer->flow->wait;
+    uint64_t due_ms =
+        node->now_ms + SPREAD_MS + 2 * bytes * SECOND_MS / (node->uplink.capacity + 1);
+
+    if (!asks_again(wait, pull)) {
+        /* By chance, so that progress with one author cannot hide the wait for another. */
+        const struct wire_want *want = &pull->wants[random_below(&node->random, pull->want_count)];
+
+        memcpy(wait->author, want->author, GOSSIP_ID_SIZE);
+        wait->first = want->first;
+        wait->due_ms = due_ms;
+    }
+    if (node->now_ms < most(wait->due_ms, node->slots.takeover_ms))
+        return false;
+    node->slots.takeover_ms = due_ms;
+    return true;
+}
+
+/* The present answers end with their windows. The forwarder keeps its slot. */
+static void wind_up(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->flow != NULL && peer->number != node->forwarding.forwarder)
+            peer->flow->rest_count = 0;
+    }
+}
+
+static bool grant(const struct gossip_node *node, struct flow *flow)
+{
+    flow->slot = SLOT_HELD;
+    flow->slot_ms = node->now_ms;
+    flow->wait.first = 0;
+    return true;
+}
+
+bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struct wire_pull *pull)
+{
+    uint64_t bytes;
+
+    if (pull->want_count > 0)
+        uplink_judge(node);
+    peer->flow->slot = node->uplink.is_narrow ? SLOT_NEEDLESS : SLOT_UNASKED;
+    if (!node->uplink.is_narrow || pull->want_count == 0)
+        return true;
+    if (has_room(node, peer, &bytes))
+        return grant(node, peer->flow);
+    uplink_note_full(node);
+    if (!is_overdue(node, peer, pull, bytes))
+        return false;
+    wind_up(node);
+    return grant(node, peer->flow);
+}
+
+bool slots_keep_answer(struct gossip_node *node, struct peer *peer)
+{
+    uplink_judge(node);
+    if (!node->uplink.is_narrow || peer->flow->slot != SLOT_UNASKED)
+        return true;
+    return has_room(node, peer, &(uint64_t){0}) && grant(node, peer->flow);
+}
+
+void slots_note_end(const struct gossip_node *node, struct peer *peer)
+{
+    struct flow *flow = peer->flow;
+
+    if (flow->slot == SLOT_HELD && flow->open > 0) {
+        flow->slot = SLOT_RESERVED;
+        flow->slot_ms = node->now_ms;
+    }
+}
+
+bool slots_was_served(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->number == node->forwarding.forwarder ||
+           (peer->flow != NULL &&
+            (peer->flow->slot == SLOT_HELD || peer->flow->slot == SLOT_RESERVED) &&
+            (holds_slot(node, peer) ||
+             node->now_ms - peer->flow->stirred_ms < peer_patience(peer)));
+}

@@ -1,0 +1,39 @@
+/*
+ * Upload slots: whom a narrow line (uplink.h) serves. Each flow has a least window, so flows to all
+ * peers together would overrun the line, and hardly any run would arrive whole. A line that serves
+ * few peers at a time finishes its runs, and those peers can serve the others.
+ *
+ * Pushes. New events go to as many peers as the line can carry, and always to the same ones. The
+ * others learn of them by exchanges. A peer that hears none of the chosen ones gets pushes too.
+ *
+ * Answers. While the line is busy with the answer to one peer, the peers that hear this one get an
+ * empty answer. Peers that do not hear each other, as in a star, are served side by side, as far as
+ * their least windows fit the line.
+ *
+ * A peer with a slot may be slow, or keep the events to itself. So it keeps others out only while
+ * the line is busy. And a peer that is turned away takes the slot if it still asks for the same
+ * event after the line has had twice the time for what was under way.
+ */
+#ifndef GOSSIP_SLOTS_H
+#define GOSSIP_SLOTS_H
+
+#include "gossip/state/state.h"
+
+/* Whether to push to peer, beside the receivers that are chosen already. */
+bool slots_admit_push(const struct gossip_node *node, const struct peer *peer,
+                      const uint32_t *receivers, size_t count);
+
+/* Whether to answer the wants of a pull. The flow to peer has begun the answer. */
+bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struct wire_pull *pull);
+
+/* Whether an answer may go on. It may have begun before the line was found narrow. */
+bool slots_keep_answer(struct gossip_node *node, struct peer *peer);
+
+/* The answer to peer is about to end. If it is unfinished, the peer keeps its slot until it has
+ * asked for the rest. Another peer would have to begin the run anew. */
+void slots_note_end(const struct gossip_node *node, struct peer *peer);
+
+/* Whether peer has a slot, or has just had one and may ask for more. */
+bool slots_was_served(const struct gossip_node *node, const struct peer *peer);
+
+#endif
