@@ -15,7 +15,8 @@ enum {
     ATTEMPTS_MAX = 10,
     FETCH_WINDOW = 262144,
     SEEK_AGAIN_MS = 60000,
-    DOUBLINGS_MAX = 8, /* Of that pause, for a way that leads through an older version. */
+    /* Of that pause, for a way that leads through an older version, or a branch without a seal. */
+    DOUBLINGS_MAX = 8,
 };
 
 static struct branch_fetch *find_fetch(struct reissue *reissue, uint32_t author, uint32_t peer)
@@ -156,7 +157,8 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
 
     if (fetch != NULL && fetch->cut == author->stored.cut)
         return GOSSIP_OK;
-    if (is_far && fetch != NULL && fetch->failures > 0 && fetch->due_ms > node->now_ms) {
+    if (fetch != NULL && (is_far || fetch->is_unsealed) && fetch->failures > 0 &&
+        fetch->due_ms > node->now_ms) {
         seek_at(reissue, fetch->due_ms);
         return GOSSIP_OK;
     }
@@ -354,6 +356,9 @@ int reissue_take_run(struct gossip_node *node, uint32_t number, const struct run
     if (error < 0)
         return error;
     if (!is_run || !seal_verify(node->crypto, chain.hash, owner.key, run->seal)) {
+        /* The peer's branch may end before a seal. It would send the same run again. */
+        fetch->is_unsealed = true;
+        fetch->attempts = ATTEMPTS_MAX;
         *ret_verdict = GOSSIP_DATAGRAM_FORGED;
         return GOSSIP_OK;
     }
@@ -383,7 +388,8 @@ int branch_fetches_go_on(struct gossip_node *node)
 
         if (fetch->stage == BRANCH_DONE || (is_reached && fetch->due_ms > node->now_ms))
             continue;
-        if (is_reached && fetch->request != 0 && fetch->attempts >= ATTEMPTS_MAX) {
+        if (is_reached && (fetch->request != 0 || fetch->is_unsealed) &&
+            fetch->attempts >= ATTEMPTS_MAX) {
             end_fetch(reissue, fetch);
             fetch->cut = 0;
             fetch->due_ms =

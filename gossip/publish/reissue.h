@@ -95,7 +95,9 @@ struct branch_fetch {
     uint32_t asked;          /* Bytes of the last request; 0: unknown. */
     uint32_t arrived;        /* Bytes that arrived since that request. */
     unsigned attempts;       /* Requests in a row that brought nothing. */
-    unsigned failures; /* Fetches through others without an end. The next one waits until due_ms. */
+    bool is_unsealed;        /* The peer has sent a run that no valid seal ends. */
+    /* Fetches that ended so, or went through others without an end. The next waits until due_ms. */
+    unsigned failures;
     uint64_t due_ms;
 };
 
