@@ -25,6 +25,7 @@
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/records_first.h"
 #include "gossip/sync/spread.h"
+#include "gossip/sync/uplink.h"
 
 enum {
     /* How long we wait for a late welcome from an address that we only heard of. */
@@ -659,7 +660,9 @@ static const struct peer *absent_at(const struct gossip_node *node, const struct
 static int hello_due(struct gossip_node *node, struct target *target)
 {
     uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
-    bool is_spared = liveness_spares_hello(node, target);
+    bool is_spared =
+        liveness_spares_hello(node, target) ||
+        (target->is_hearsay && !uplink_take_routine(node, ROUTINE_HELLOS, GOSSIP_HELLO_SIZE));
     const struct keyring_entry *entry =
         target->once != NULL ? target->once : authentication_choose(node, target->tries);
     int error = is_spared ? GOSSIP_OK : send_hello(node, target, entry);

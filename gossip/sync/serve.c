@@ -26,7 +26,7 @@ enum {
      */
     FLOW_READ = 65536,
     FLOW_PARTS = 1 << 18,
-    ROUTED_PARTS = 2 * GOSSIP_WINDOW_BYTES_MIN / PART_ROOM,
+    BURST_PARTS = 2 * GOSSIP_WINDOW_BYTES_MIN / PART_ROOM,
 };
 
 static int by_delivery(const void *a, const void *b)
@@ -399,6 +399,12 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
         return error;
     if (flows && is_full && !window->more && flow->index < FLOW_PARTS)
         note_rest(flow, window);
+    /* An answer that does not flow goes at once, and a run may have a megabyte. */
+    if (node->uplink.is_narrow && !flow_answers(flow, pull->request) &&
+        window->slice_count > BURST_PARTS) {
+        window->slice_count = BURST_PARTS;
+        is_full = true;
+    }
     window->more = window->more || is_full;
     flow->hold_ms = node->now_ms + 3 * peer_patience(flow->peer);
     flow->is_behind = flow->is_behind && window->more;
@@ -594,7 +600,7 @@ enum gossip_verdict serve_branch(struct gossip_node *node, uint32_t peer, const 
         error =
             has_gaps ? window_add_gaps(&window, offer, &room) : window_add_offer(&window, offer);
     /* Of a longer run, the owner then asks for the gaps. */
-    window.slice_count = (size_t)least(window.slice_count, ROUTED_PARTS);
+    window.slice_count = (size_t)least(window.slice_count, BURST_PARTS);
     *ret_error = error < 0 ? error : send_slices(node, &window, 0, &peer, 1);
     budget_note_read(node, peer, window.read_bytes);
     window_clear(&window);

@@ -197,7 +197,7 @@ bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_
     struct uplink *uplink = &node->uplink;
     uint64_t pause_ms = ROUTINE_PART * bytes * SECOND_MS / (uplink->capacity + 1);
 
-    if (!uplink->is_narrow || node->now_ms - uplink->needed_ms > TOGETHER_CONGESTED_MS)
+    if (!uplink->is_narrow || node->now_ms - uplink->needed_ms > 2 * ROUTINE_PAUSE_MOST_MS)
         return true;
     if (node->now_ms < uplink->routine_ms[routine])
         return false;

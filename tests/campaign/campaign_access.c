@@ -148,6 +148,10 @@ static uint64_t count_copies(const struct campaign *campaign, unsigned site)
 
     if (plan->layout != LAYOUT_MESH || campaign->coverage.actions[ACTION_NAT] > 0)
         return peers;
+    /* All nodes have this limit, so no peer could forward. Only the option asks for one copy. */
+    if (world->options.rate_max > 0 && world->options.rate_max <= WRITER_UP &&
+        !plan_is_single_copy(plan, site))
+        return peers;
     for (unsigned i = 0; i < world->count; i++) {
         if (i != site && world_takes_part(world, i) &&
             (!plan_is_single_copy(plan, i) || plan_is_single_copy(plan, site)))
