@@ -178,6 +178,7 @@ struct uplink {
     uint64_t demand;     /* The bytes of the new events of about the last two seconds. */
     uint64_t written_ms; /* When there last were any. */
     uint64_t capacity;   /* The most bytes that were acked in one second lately. */
+    uint64_t busy_ms;    /* When half of that was last acked in a second. */
     uint64_t judged_ms;  /* When we last looked at the flows. */
     bool is_narrow;
     uint64_t found_ms;             /* When it last became so. */
@@ -189,7 +190,9 @@ struct uplink {
 
 /* sync/slots.h */
 struct slots {
-    uint64_t takeover_ms; /* Until then no further peer takes a slot from others. */
+    const struct peer *newest; /* The last peer that has got a slot. */
+    /* Until then no peer takes a slot from others; 0: not yet worked out for the newest one. */
+    uint64_t takeover_ms;
 };
 
 /* The own events that a peer passes on for us: forward.c. There is a monitor exactly if there is a

@@ -660,9 +660,10 @@ static const struct peer *absent_at(const struct gossip_node *node, const struct
 static int hello_due(struct gossip_node *node, struct target *target)
 {
     uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
-    bool is_spared =
-        liveness_spares_hello(node, target) ||
-        (target->is_hearsay && !uplink_take_routine(node, ROUTINE_HELLOS, GOSSIP_HELLO_SIZE));
+    bool is_only_named = !target->configured && !target->kept && !target->urgent;
+    bool is_spared = liveness_spares_hello(node, target) ||
+                     (is_only_named && target->once == NULL &&
+                      !uplink_take_routine(node, ROUTINE_HELLOS, GOSSIP_HELLO_SIZE));
     const struct keyring_entry *entry =
         target->once != NULL ? target->once : authentication_choose(node, target->tries);
     int error = is_spared ? GOSSIP_OK : send_hello(node, target, entry);

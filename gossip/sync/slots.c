@@ -44,7 +44,7 @@ static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
 /* Whether a peer with a slot makes use of the line, or may be about to. */
 static bool uses_slot(const struct gossip_node *node, const struct peer *peer)
 {
-    return uplink_is_busy(node) ||
+    return uplink_was_busy(node, least(peer->near_ms, START_MS)) ||
            (peer->number != node->forwarding.forwarder &&
             node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
 }
@@ -98,10 +98,9 @@ static bool is_overdue(struct gossip_node *node, struct peer *peer, const struct
         wait->first = want->first;
         wait->due_ms = due_ms;
     }
-    if (node->now_ms < most(wait->due_ms, node->slots.takeover_ms))
-        return false;
-    node->slots.takeover_ms = due_ms;
-    return true;
+    if (node->slots.takeover_ms == 0)
+        node->slots.takeover_ms = due_ms;
+    return node->now_ms >= most(wait->due_ms, node->slots.takeover_ms);
 }
 
 /* The present answers end with their windows. The forwarder keeps its slot. */
@@ -115,8 +114,11 @@ static void wind_up(struct gossip_node *node)
     }
 }
 
-static bool grant(const struct gossip_node *node, struct flow *flow)
+static bool grant(struct gossip_node *node, struct flow *flow)
 {
+    /* A peer that only asks again wins no time. */
+    if (node->slots.newest != flow->peer)
+        node->slots = (struct slots){.newest = flow->peer};
     flow->slot = SLOT_HELD;
     flow->slot_ms = node->now_ms;
     flow->wait.first = 0;

@@ -49,7 +49,12 @@ void uplink_note_acked(struct gossip_node *node, uint64_t bytes)
 
     if (count(&uplink->acked, node->now_ms, bytes) && !uplink->is_narrow)
         uplink->capacity -= uplink->capacity / 4; /* The line may have got worse. */
-    uplink->capacity = most(uplink->capacity, uplink->acked.bytes);
+    /* Behind a full queue, the acks of two seconds can come in one. */
+    uplink->capacity =
+        most(uplink->capacity, uplink->is_narrow ? (uplink->acked.bytes + uplink->acked.before) / 2
+                                                 : uplink->acked.bytes);
+    if (2 * most(uplink->acked.bytes, uplink->acked.before) >= uplink->capacity)
+        uplink->busy_ms = node->now_ms;
 }
 
 static bool is_congested(const struct gossip_node *node, const struct peer *peer, uint64_t since_ms)
@@ -159,12 +164,9 @@ void uplink_note_full(struct gossip_node *node)
     node->uplink.needed_ms = node->now_ms;
 }
 
-bool uplink_is_busy(const struct gossip_node *node)
+bool uplink_was_busy(const struct gossip_node *node, uint64_t rtt_ms)
 {
-    const struct second *acked = &node->uplink.acked;
-
-    return node->now_ms - acked->begun_ms < 2 * SECOND_MS &&
-           2 * most(acked->bytes, acked->before) >= node->uplink.capacity;
+    return node->now_ms - node->uplink.busy_ms < SECOND_MS + 2 * rtt_ms;
 }
 
 uint64_t uplink_copies(const struct gossip_node *node)
@@ -192,12 +194,22 @@ uint64_t uplink_gather_ms(const struct gossip_node *node)
     return least(most(ms, GATHER_LEAST_MS), GATHER_MOST_MS);
 }
 
+/* With GOSSIP_SINGLE_COPY only one flow is in use, so the line is never found narrow. */
+static bool lacks_room(const struct gossip_node *node)
+{
+    uint64_t since_ms = node->now_ms - least(node->now_ms, 2 * (uint64_t)ROUTINE_PAUSE_MOST_MS);
+    uint32_t forwarder = node->forwarding.forwarder;
+
+    return (node->uplink.is_narrow && node->uplink.needed_ms > since_ms) ||
+           (forwarder != NO_PEER && is_congested(node, node->peers.items[forwarder], since_ms));
+}
+
 bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes)
 {
     struct uplink *uplink = &node->uplink;
     uint64_t pause_ms = ROUTINE_PART * bytes * SECOND_MS / (uplink->capacity + 1);
 
-    if (!uplink->is_narrow || node->now_ms - uplink->needed_ms > 2 * ROUTINE_PAUSE_MOST_MS)
+    if (!lacks_room(node))
         return true;
     if (node->now_ms < uplink->routine_ms[routine])
         return false;

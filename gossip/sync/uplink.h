@@ -30,8 +30,8 @@ void uplink_judge(struct gossip_node *node);
 /* The narrow line has had no room for a peer, so it stays narrow for a while. */
 void uplink_note_full(struct gossip_node *node);
 
-/* Whether the peers have lately acked at least half of the capacity. */
-bool uplink_is_busy(const struct gossip_node *node);
+/* Whether the peers have acked half of the capacity within about two such round trips. */
+bool uplink_was_busy(const struct gossip_node *node, uint64_t rtt_ms);
 
 /* How many copies of the new events fill half of a narrow line; UINT64_MAX on a wide one. */
 uint64_t uplink_copies(const struct gossip_node *node);
