@@ -28,6 +28,8 @@ enum {
     CROWDED_LEAST = 3 * 1000,
     WHOLE = 1024,
     CHANCE_MOST = WHOLE / 2,
+    CHANCE_BLINDING = WHOLE / 16,
+    CAUTION_BLIND = 3 * 3, /* An eighth a round. */
 };
 
 void congestion_start(struct congestion *congestion, uint64_t rtt_ms, uint64_t sent)
@@ -113,6 +115,10 @@ static void grow(struct congestion *congestion, const struct congestion_round *r
         congestion->caution = CAUTION_MOST;
     if (congestion->caution == 0 && congestion->window > WINDOW_LARGE)
         congestion->caution = 1;
+    /* Such a path hides both signs of a full queue, so a doubled window would mostly be lost. */
+    if (is_mixed(congestion) && congestion->chance >= CHANCE_BLINDING &&
+        congestion->window >= WINDOW_OPEN)
+        congestion->caution = (unsigned)most(congestion->caution, CAUTION_BLIND);
     congestion->window +=
         most(least(congestion->window >> (congestion->caution + 2) / 3, proven), WINDOW_LEAST / 4);
     congestion->window = least(congestion->window, WINDOW_MOST);

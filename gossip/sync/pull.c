@@ -146,9 +146,11 @@ static void plan_author(struct gossip_node *node, uint32_t peer, const struct ne
             plan_range(plan, need->author, seq, run->first - 1, NULL, 0);
         if (!run_is_whole(run)) {
             gap_count = run_gaps(run, gaps, GOSSIP_GAPS_MAX);
+            plan_range(plan, need->author, run->first, run->last, gaps,
+                       (size_t)least(gap_count, GOSSIP_GAPS_MAX));
+            /* The run needs another pull, which must not wait behind later runs. */
             if (gap_count > GOSSIP_GAPS_MAX)
-                gap_count = GOSSIP_GAPS_MAX;
-            plan_range(plan, need->author, run->first, run->last, gaps, gap_count);
+                return;
         }
         waiting += run->size;
         seq = run->last + 1;
@@ -282,16 +284,18 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
             continue;
         if (author != NO_AUTHOR) {
             struct author *asked = node->authors.items[author];
+            bool is_promised = asked->asked_until > node->now_ms && asked->asked_peer != number;
 
             if ((asked->refused != 0 || is_in_vain(node, peer, asked)) && needs[i].cut == 0)
                 continue;
-            if (asked->asked_until > node->now_ms && asked->asked_peer != number) {
-                /* Another peer is sending these events. */
+            /* Another peer is sending these events. But this one may be nearly done. */
+            if (is_promised &&
+                !race_leads(node, peer, node->peers.items[asked->asked_peer], asked)) {
                 peer->passed_over = true;
                 continue;
             }
             plan_author(node, number, &needs[i], &plan);
-            if (plan.message.want_count > before && !peer->failed) {
+            if (plan.message.want_count > before && !peer->failed && !is_promised) {
                 asked->asked_peer = number;
                 asked->asked_until = promise_end(node, peer);
             }

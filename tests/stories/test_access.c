@@ -447,6 +447,16 @@ static void slow_reader_fetches_each_event_once(struct story *story)
     }
 }
 
+static void large_events_cross_an_awful_link_about_once(struct story *story)
+{
+    struct world *world = begin(story, NODES, &access_profiles[ACCESS_AWFUL]);
+    struct site_figures figures = site_catch_up(world, 9, MEGABYTE);
+
+    assert_true(figures.is_done);
+    assert_in_range(figures.up_percent + figures.down_percent, 95, 180);
+    story_end(story);
+}
+
 /* The first source sends 2 kB a second, so its event would take eight minutes. */
 static void trickling_source_is_overtaken(struct story *story)
 {
@@ -573,6 +583,7 @@ SITE_STORY(backlog_crosses_the_line_about_once)
 SITE_STORY(peer_with_a_slot_cannot_hold_events_back)
 SITE_STORY(narrow_office_serves_all_shops)
 SITE_STORY(slow_reader_fetches_each_event_once)
+SITE_STORY(large_events_cross_an_awful_link_about_once)
 SITE_STORY(trickling_source_is_overtaken)
 SITE_STORY(large_runs_wait_for_a_lost_part)
 SITE_STORY(acks_fit_a_narrow_uplink)
@@ -606,6 +617,7 @@ int main(void)
         STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
         STORY_TEST(narrow_office_serves_all_shops),
         STORY_TEST(slow_reader_fetches_each_event_once),
+        STORY_TEST(large_events_cross_an_awful_link_about_once),
         STORY_TEST(trickling_source_is_overtaken),
         STORY_TEST(large_runs_wait_for_a_lost_part),
         STORY_TEST(acks_fit_a_narrow_uplink),
