@@ -180,6 +180,7 @@ struct uplink {
     uint64_t capacity;   /* The most bytes that were acked in one second lately. */
     uint64_t busy_ms;    /* When half of that was last acked in a second. */
     uint64_t judged_ms;  /* When we last looked at the flows. */
+    bool is_full;        /* Most of them were congested then. */
     bool is_narrow;
     uint64_t found_ms;             /* When it last became so. */
     uint64_t needed_ms;            /* When direct pushes last would not have fitted; 0: never. */

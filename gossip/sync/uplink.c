@@ -18,6 +18,7 @@ enum {
     FRAMED_PERCENT = 120, /* Events in full datagrams, by their own bytes. */
     ACK_LATE_MS = 1000,   /* An ack that takes so much longer than an exchange is overdue. */
     MANY_FLOWS = 8,
+    FADING_MOST = 32,  /* After so many seconds, next to nothing is left of a capacity. */
     ROUTINE_PART = 16, /* Each kind of routine may take one byte in so many. */
     ROUTINE_PAUSE_MOST_MS = 4000,
     TRIAL_FIRST_MS = 120000,
@@ -30,25 +31,25 @@ enum {
     GATHER_UNKNOWN_MS = 50,
 };
 
-/* Adds bytes to the count of the present second. Returns true if a new second has begun. */
-static bool count(struct second *second, uint64_t now_ms, uint64_t bytes)
+/* Adds bytes to the count of the present second. */
+static void count(struct second *second, uint64_t now_ms, uint64_t bytes)
 {
-    bool is_new = now_ms - second->begun_ms >= SECOND_MS;
-
-    if (is_new)
+    if (now_ms - second->begun_ms >= SECOND_MS)
         *second = (struct second){
             .begun_ms = now_ms,
             .before = now_ms - second->begun_ms < 2 * SECOND_MS ? second->bytes : 0};
     second->bytes += bytes;
-    return is_new;
 }
 
 void uplink_note_acked(struct gossip_node *node, uint64_t bytes)
 {
     struct uplink *uplink = &node->uplink;
+    uint64_t seconds = least((node->now_ms - uplink->acked.begun_ms) / SECOND_MS, FADING_MOST);
 
-    if (count(&uplink->acked, node->now_ms, bytes) && !uplink->is_narrow)
-        uplink->capacity -= uplink->capacity / 4; /* The line may have got worse. */
+    /* The line may have got worse. A narrow one that is not full shows nothing of that. */
+    for (uint64_t i = 0; i < seconds && (!uplink->is_narrow || uplink->is_full); i++)
+        uplink->capacity -= uplink->capacity / 4;
+    count(&uplink->acked, node->now_ms, bytes);
     /* Behind a full queue, the acks of two seconds can come in one. */
     uplink->capacity =
         most(uplink->capacity, uplink->is_narrow ? (uplink->acked.bytes + uplink->acked.before) / 2
@@ -126,7 +127,8 @@ static void judge(struct gossip_node *node, uint64_t span_ms)
         return;
     uplink->judged_ms = now_ms;
     census = count_peers(node, now_ms - least(now_ms, span_ms));
-    if (!uplink->is_narrow && is_full(node, census) && uplink->capacity < WIDE_RATE) {
+    uplink->is_full = is_full(node, census);
+    if (!uplink->is_narrow && uplink->is_full && uplink->capacity < WIDE_RATE) {
         uplink->trials = uplink_was_narrow(node) ? uplink->trials + 1 : 0;
         uplink->trial_ms = now_ms + (TRIAL_FIRST_MS << least(uplink->trials, TRIAL_DOUBLINGS));
         uplink->is_narrow = true;

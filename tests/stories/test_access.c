@@ -358,6 +358,21 @@ static void backlog_crosses_the_line_about_once(struct story *story)
     story_end(story);
 }
 
+/* What the site has learnt of its wide line must not let it serve all peers at once. */
+static void backlog_crosses_a_line_that_has_got_worse(struct story *story)
+{
+    struct world *world = begin(story, NODES, &wide);
+    struct site_figures figures;
+
+    site_write(world, &(struct site_writing){60000, megabit.up, 0, 2 * STORY_SECOND_MS});
+    world_run(world, STORY_MINUTE_MS);
+    virtual_network_set_access(world_network(world), SITE, &quarter_megabit);
+    figures = site_return(world, 500, 2000);
+    assert_true(figures.is_done);
+    assert_in_range(figures.up_percent, 95, 300);
+    story_end(story);
+}
+
 /* The peer of the site that has a slot; NO_PEER if there is none. */
 static uint32_t find_holder(struct world *world)
 {
@@ -580,6 +595,7 @@ SITE_STORY(write_that_waits_for_members_is_as_fast)
 SITE_STORY(peers_that_the_forwarder_does_not_hear_get_pushes)
 SITE_STORY(rate_limit_counts_as_a_narrow_line)
 SITE_STORY(backlog_crosses_the_line_about_once)
+SITE_STORY(backlog_crosses_a_line_that_has_got_worse)
 SITE_STORY(peer_with_a_slot_cannot_hold_events_back)
 SITE_STORY(narrow_office_serves_all_shops)
 SITE_STORY(slow_reader_fetches_each_event_once)
@@ -614,6 +630,7 @@ int main(void)
         STORY_TEST(peers_that_the_forwarder_does_not_hear_get_pushes),
         STORY_TEST(rate_limit_counts_as_a_narrow_line),
         STORY_TEST(backlog_crosses_the_line_about_once),
+        STORY_TEST(backlog_crosses_a_line_that_has_got_worse),
         STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
         STORY_TEST(narrow_office_serves_all_shops),
         STORY_TEST(slow_reader_fetches_each_event_once),
