@@ -289,8 +289,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
             if ((asked->refused != 0 || is_in_vain(node, peer, asked)) && needs[i].cut == 0)
                 continue;
             /* Another peer is sending these events. But this one may be nearly done. */
-            if (is_promised &&
-                !race_leads(node, peer, node->peers.items[asked->asked_peer], asked)) {
+            if (is_promised && !race_is_nearly_won(node, peer, asked)) {
                 peer->passed_over = true;
                 continue;
             }

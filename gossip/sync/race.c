@@ -65,6 +65,16 @@ bool race_leads(const struct gossip_node *node, const struct peer *peer, const s
            (theirs == NULL || run_arrived(own) > run_arrived(theirs));
 }
 
+bool race_is_nearly_won(const struct gossip_node *node, const struct peer *peer,
+                        const struct author *author)
+{
+    const struct run *own =
+        runs_at(&node->runs, author->stored.id, author->tail.seq + 1, peer->number);
+
+    return own != NULL && 2 * run_arrived(own) > own->size &&
+           race_leads(node, peer, node->peers.items[author->asked_peer], author);
+}
+
 static bool beats(const struct gossip_node *node, const struct peer *rival, const struct peer *peer,
                   uint64_t next)
 {

@@ -30,4 +30,8 @@ bool race_leads(const struct gossip_node *node, const struct peer *peer, const s
 /* How long a pull keeps others from being asked without bringing a whole run. */
 uint64_t race_trust_ms(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether peer leads the one that was last asked for the author, and has sent most of the run. */
+bool race_is_nearly_won(const struct gossip_node *node, const struct peer *peer,
+                        const struct author *author);
+
 #endif
