@@ -586,8 +586,11 @@ static void wait_for_giver(const struct gossip_node *node, struct gap *gap)
 
 void gap_progress(const struct gossip_node *node, uint64_t *ret_values, uint64_t *ret_bytes)
 {
-    *ret_values = floor_is_taking(&node->floor) ? node->gap->values : 0;
-    *ret_bytes = floor_is_taking(&node->floor) ? node->gap->bytes : 0;
+    bool is_fetching =
+        floor_is_taking(&node->floor) && node->gap != NULL; /* Not from an archive. */
+
+    *ret_values = is_fetching ? node->gap->values : 0;
+    *ret_bytes = is_fetching ? node->gap->bytes : 0;
 }
 
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
