@@ -118,7 +118,8 @@ static bool grant(struct gossip_node *node, struct flow *flow)
 {
     /* A peer that only asks again wins no time. */
     if (node->slots.newest != flow->peer)
-        node->slots = (struct slots){.newest = flow->peer};
+        node->slots.takeover_ms = 0;
+    node->slots.newest = flow->peer;
     flow->slot = SLOT_HELD;
     flow->slot_ms = node->now_ms;
     flow->wait.first = 0;
