@@ -146,13 +146,14 @@ int lifecycle_create(const struct gossip_options *given, size_t index_every, siz
     return GOSSIP_OK;
 }
 
-/* Sends the own events that wait for others to go with them, and the goodbyes. If this fails, peers
- * notice the silence, and ask for the events after the next start. */
-static void send_rest(struct gossip *gossip)
+void lifecycle_send_rest(struct gossip *gossip)
 {
     struct gossip_transport *transport = gossip->options.transport;
     struct gossip_effects effects;
 
+    if (gossip->has_sent_rest)
+        return;
+    gossip->has_sent_rest = true;
     /* There is no node if gossip_create() has failed. */
     if (transport == NULL || gossip->node == NULL || check_usable(gossip) < 0 || gossip->is_stale ||
         gossip->is_start_unsaved || gossip_node_take_rest(gossip->node, &effects) < 0 ||
@@ -174,7 +175,7 @@ void gossip_destroy(struct gossip *gossip)
 {
     if (gossip == NULL)
         return;
-    send_rest(gossip);
+    lifecycle_send_rest(gossip);
     floor_export_end(gossip);
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
     note_clean_stop(gossip);
