@@ -10,6 +10,10 @@ const SILENCE_MS = 45_000; // A view has a line at least every 15 s.
 const texts = (line) => line.values.map((one) => one.data ?? Buffer.from(one.data_base64, "base64").toString());
 
 export function connect(url, token) {
+  // fetch() would quote a malformed token in its error.
+  if (!/^\s*[!-~]+\s*$/.test(token ?? "")) throw new Error("the token must be one word of ASCII");
+  token = token.trim();
+
   // With full=1, an author has the same name in every answer.
   const send = (method, path, query, signal, body) =>
     fetch(`${url.replace(/\/$/, "")}/v1/${path}?${new URLSearchParams({ ...query, full: 1 })}`,

@@ -18,7 +18,7 @@ import unittest
 from pathlib import Path
 
 from fixture import GOSSIP, PATIENCE, environment, wait_until
-from sidecar import FLAGS, READER, WRITER, SidecarFixture
+from sidecar import FLAGS, LINES, READER, WRITER, SidecarFixture
 
 ROOT = Path(__file__).resolve().parents[2]
 SETTINGS = str(ROOT / "examples/settings-folder/settings")
@@ -72,6 +72,14 @@ class FlagServiceTest(SidecarFixture):
         stored = json.loads(self.do("get", "flag/pay"))
         self.assertEqual((sorted(stored["users"]), stored["changes"]), (sorted(added), len(added)))
         self.assertGreaterEqual(len(added), 5 * KILLS)
+
+    def test_malformed_token_is_not_shown(self):
+        self.up()
+        service = self.spawn("node", ROOT / "examples/flag-service/service.mjs", self.url, "0",
+                             env={"GOSSIP_API_TOKEN": LINES}, stderr=subprocess.PIPE)
+        for line in service.stderr:
+            self.assertNotIn(READER, line)
+        self.assertEqual(service.wait(PATIENCE), 1)
 
     def test_conflicts_and_deletes(self):
         self.up()
@@ -129,6 +137,23 @@ class SettingsFolderTest(SidecarFixture):
         for line in self.lines("reloads"):
             self.assertEqual(line.split(), line.split()[:1] * (2 if "less" in line else 6))
         self.assertEqual(len(os.listdir(self.path("live.versions"))), 2)
+
+    def test_undo_after_a_crash_brings_a_whole_folder_back(self):
+        def apply(*words):
+            return subprocess.run([sys.executable, *words, SETTINGS, "apply", "live"], cwd=self.root, check=False, text=True,
+                                  input=self.do("view", "site/manifest", "--json"),
+                                  env=environment(PATH=self.PATH, GOSSIP_DIR=self.n1, GOSSIP_PREFIX="site/manifest")).returncode
+
+        # It ends when it has removed the files of the oldest folder, but not the folder.
+        crash = "import os, runpy, sys; os.rmdir = lambda *_, **__: os._exit(9); runpy.run_path(sys.argv.pop(1), run_name='__main__')"
+        self.up()
+        dots = []
+        for version, words, code in ("a", [], 0), ("b", [], 0), ("c", ["-c", crash], 9):
+            dots.append(self.push(version, 2))
+            self.assertEqual(apply(*words), code)
+        self.do("undo", f"{dots[1]}..{dots[2]}", "--key", "site/manifest", "--yes")
+        self.assertEqual(apply(), 0)
+        self.assertEqual([Path(self.path("live/" + name)).read_bytes()[:2] for name in "01"], [b"a\n"] * 2)
 
     def test_bad_manifest_changes_nothing(self):
         self.up()
