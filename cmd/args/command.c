@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/args/defaults.h"
 #include "cmd/args/service.h"
@@ -262,6 +263,14 @@ static void choose_directory(struct command_line *line)
     }
 }
 
+/* Many complaints quote the directory, so such a URL must not get as far. */
+static bool may_have_token(const char *directory)
+{
+    const char *rest = directory + strcspn(directory, ":/");
+
+    return strncmp(rest, "://", 3) == 0 && strpbrk(rest, "@?") && access(directory, F_OK) != 0;
+}
+
 bool command_line_check_directory(struct command_line *line)
 {
     if (line->ended)
@@ -270,6 +279,9 @@ bool command_line_check_directory(struct command_line *line)
         choose_directory(line);
     else if (!*line->directory)
         command_line_refuse(line, "the name of the directory is empty");
+    else if (may_have_token(line->directory))
+        command_line_refuse(line, "the URL of a node is http://HOST:PORT, without a user or a "
+                                  "query; a token belongs in GOSSIP_API_TOKEN");
     return !line->ended;
 }
 

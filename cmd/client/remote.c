@@ -68,6 +68,13 @@ static enum exit_code add_token(const char *url, struct text *headers)
     size_t size = 0;
 
     if ((!token || !*token) && file && *file) {
+        /* We do not quote a name that is no file's, because it may be the token itself. */
+        if (access(file, F_OK) != 0) {
+            complain("cannot find the file that GOSSIP_API_TOKEN_FILE names: %s; a token itself "
+                     "belongs in GOSSIP_API_TOKEN",
+                     strerror(errno));
+            return EXIT_CONFIGURATION;
+        }
         if (text_file_read(file, TOKEN_FILE_MAX, "check GOSSIP_API_TOKEN_FILE", &content) < 0)
             code = EXIT_CONFIGURATION;
         token = content.data;

@@ -54,5 +54,6 @@ def _read_file() -> str:
     try:
         with open(path, encoding="utf-8-sig", errors="replace") as file:
             return file.read(4096)
-    except OSError as error:
-        raise Invalid(f"cannot read {path}: {error.strerror}; check GOSSIP_API_TOKEN_FILE") from None
+    except OSError as error:  # The path may be the token itself.
+        raise Invalid(f"cannot read the file that GOSSIP_API_TOKEN_FILE names: {error.strerror}; "
+                      "a token itself belongs in GOSSIP_API_TOKEN") from None

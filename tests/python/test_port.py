@@ -67,6 +67,13 @@ def test_view_outlasts_the_node_and_its_token(tmp_path, options, monkeypatch):
             until(lambda: view["flag/a"].data == b"2")
 
 
+def test_token_in_place_of_its_file_is_not_shown(options, monkeypatch):
+    monkeypatch.setenv("GOSSIP_API_TOKEN_FILE", WRONG)
+    with pytest.raises(gossip_node.Invalid, match="GOSSIP_API_TOKEN_FILE") as refusal:
+        connect(URL)
+    assert WRONG not in str(refusal.value)
+
+
 @pytest.mark.parametrize("where, token, error", [
     (URL, None, "needs a token"), (URL, WRONG + "\r\nX: y", "nothing else"), (URL, WRONG.encode(), "needs a token"),
     ("https://" + ADDRESS, WRONG, "TLS"), (f"http://{WRONG}@{ADDRESS}", None, "HOST:PORT"), (URL + "/v1", WRONG, "HOST:PORT"),
