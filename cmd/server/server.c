@@ -665,8 +665,10 @@ static int run_http(struct gossip_server *server)
     int error = GOSSIP_OK;
 
     _Static_assert(1 + API_ASKERS == HOST_SHARES, "the program and each socket have a share");
-    if (server->tokens && tokens_refresh(server->tokens, server->log))
+    if (server->tokens && tokens_refresh(server->tokens, server->log)) {
+        host_serve(server->gossip, 1 + API_BEARER);
         http_review(server->doors[API_BEARER].http);
+    }
     for (unsigned i = 0; i < API_ASKERS && error == GOSSIP_OK; i++) {
         host_serve(server->gossip, 1 + i);
         if (server->doors[i].http)

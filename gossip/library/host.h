@@ -101,6 +101,11 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
 /* Hands out the results that have their receipts or whose time is over; with gives_up, all. */
 void unconfirmed_settle(struct gossip *gossip, bool gives_up);
 
+/* Gives the result PERMISSION to each publication of the present share that the node has not begun
+ * to write, unless may_stay() says so. Its key is NULL for an event without one. */
+void queue_review(struct gossip *gossip,
+                  bool (*may_stay)(void *context, uint64_t ticket, const char *key), void *context);
+
 /* Gives the result STOPPED to all publications that are not written. Call it after a run. */
 void queue_stop(struct gossip *gossip);
 

@@ -4,10 +4,12 @@
 usage: cli_api.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
+import contextlib
 import http.client
 import json
 import os
 import re
+import select
 import shutil
 import signal
 import socket
@@ -119,7 +121,9 @@ class FileTest(SidecarFixture):
                     (f"{WRONG} {WRONG}", "read or write"), (WRONG + " read flag/", "every key"),
                     (WRONG + " write flag/*", "wildcard"), (WRONG + " write flag", "separator"),
                     (WRONG + " write none", "separator"), (WRONG + " write #billing", "separator"),
-                    (f"{WRONG} write {WRONG}", "separator"), (WRONG + "é read", "ASCII"), (READER + " write", "same token")))):
+                    (f"{WRONG} write {WRONG}", "separator"), (WRONG + "é read", "ASCII"), (READER + " write", "same token"),
+                    (WRONG + " write flag/,user/", "commas"), (WRONG + " write flag/, user/", "commas"),
+                    (WRONG + ' write "flag/"', "quotes")))):
             self.write_tokens(lines, mode)
             for check in [], ["--check"]:
                 result = gossip("node", "--dir", self.n1, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", *tokens, *check)
@@ -128,7 +132,7 @@ class FileTest(SidecarFixture):
                     self.assertNotIn(token, result.err + result.out.decode())
 
     def test_file_as_people_save_it(self):
-        self.write_tokens(f"\ufeff# ours\r\n\r\n  {READER}\tread # shop\r\n{FLAGS} write #news/ # flag/", 0o640)
+        self.write_tokens(f"\ufeff# ours\r\n\r\n# of an old Mac\r  {READER}\tread # shop\r\n{FLAGS} write #news/ # flag/", 0o640)
         self.up()
         self.assertEqual(self.ask(READER, "GET", "/v1/clock")[0], 200)
         self.assertEqual([self.ask(FLAGS, "PUT", "/v1/value?key=" + key)[0] for key in ("%23news/a", "flag/a")], [200, 403])
@@ -152,6 +156,32 @@ class FileTest(SidecarFixture):
         self.assertEqual([self.ask(token, "PUT", "/v1/value?key=flag/a", "new")[0] for token in (FLAGS, WRITER, WRONG)],
                          [401, 403, 200])
         self.assertTrue(any(b"new" in line for line in kept))
+
+    def test_waiting_writes_lose_their_right(self):
+        """A new node whose only peer is stopped holds conditions back, and what follows them in a batch."""
+        tokens = {name: name.ljust(32, "0") for name in ("kept", "revoked", "reader", "narrowed")}
+        self.write_tokens("".join(f"{token} write\n" for token in tokens.values()))
+        peer = self.start(self.n1)
+        self.do("put", "old", "v")
+        peer.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(peer.process.send_signal, signal.SIGCONT)
+        self.n1 = self.init("n2", cluster=self.n1 + "/cluster.key")
+        self.up("--join", peer.address)
+        writers = {name: self.connect() for name in tokens}
+        for name, connection in writers.items():
+            self.begin(tokens[name], "GET", "/v1/clock", connection=connection).read()
+            connection.request("PUT", "/v1/values?conditions&complete", f"{name}/a\t1\t\tif-absent\n{name}/b\t1\n",
+                               {"Authorization": "Bearer " + tokens[name]})
+        for _ in range(3):  # Each takes a turn of the node, which reads the batches meanwhile.
+            self.assertEqual(self.ask(tokens["kept"], "GET", "/v1/clock")[0], 200)
+        self.write_tokens("{kept} write kept/\n{reader} read\n{narrowed} write other/\n".format(**tokens))
+        self.node.wait_line("event=tokens-read")
+        peer.process.send_signal(signal.SIGCONT)
+        self.assertEqual(writers.pop("kept").getresponse().status, 200)
+        self.do("put", "last", "v")
+        self.assertEqual(self.do("keys").split(), ["kept/a", "kept/b", "last", "old"])
+        for connection in writers.values():
+            self.assertRaises(ConnectionError, connection.getresponse)
 
     def test_empty_or_missing_file_revokes_all(self):
         self.up()
@@ -210,6 +240,34 @@ class ConnectionsTest(SidecarFixture):
                 pass
         self.do("put", "k", "later")
         self.assertTrue(any(b"later" in line for line in stream))
+
+    def trickle(self, connections, until):
+        """Sends bodies byte by byte, so that no connection is idle, until the node answers or closes until."""
+        def has_ended():
+            for connection in connections:
+                with contextlib.suppress(ConnectionError):
+                    connection.send(b"x")
+            return select.select([until], [], [], 0.5)[0]
+
+        wait_until(has_ended, "the end of a connection")
+
+    def test_nobody_waits_for_a_place_without_a_limit(self):
+        self.up()
+        head = f"PUT /v1/value?key=k HTTP/1.1\r\nHost: n\r\nAuthorization: Bearer {WRITER}\r\nContent-Length: 60000\r\n\r\n"
+        busy = [self.dial(head.encode()) for _ in range(160)]
+        silent = self.dial()
+        self.trickle(busy, silent)
+        self.assertRegex(silent.recv(99), rb"^HTTP/1.1 503")
+
+    def test_revoked_token_keeps_no_place_by_a_request_without_it(self):
+        self.up()
+        connection = self.connect()
+        self.begin(READER, "GET", "/v1/clock", connection=connection).read()
+        connection.sock.sendall(b"PUT /v1/value?key=k HTTP/1.1\r\nHost: n\r\nContent-Length: 60000\r\n\r\n")
+        for _ in range(3):  # Each takes a turn of the node, which reads that head meanwhile.
+            self.assertEqual(self.ask(WRITER, "GET", "/v1/clock")[0], 200)
+        self.write_tokens("")
+        self.trickle([connection.sock], connection.sock)
 
     def test_large_request_without_a_token_is_not_read(self):
         self.up()
@@ -312,6 +370,9 @@ class CommandTest(SidecarFixture):
                 (self.call("", "clock"), CONFIGURATION, "GOSSIP_API_TOKEN"),
                 (self.call(WRONG + "\r\nX: y", "clock"), CONFIGURATION, "nothing else"),
                 (self.call(READER, "clock", url=f"http://{WRONG}@{self.api}"), USAGE, "GOSSIP_API_TOKEN"),
+                *((self.call(READER, verb, url=url), USAGE, "GOSSIP_API_TOKEN") for verb in ("verify", "init", "node", "key")
+                  for url in (f"http://{WRONG}@{self.api}", f"{self.url}?token={WRONG}")),
+                (gossip("clock", "--dir", self.url, env=environment(GOSSIP_API_TOKEN_FILE=WRONG)), CONFIGURATION, "cannot find"),
                 (self.call(READER, "clock", url=self.url + "/v1"), USAGE, "path"),
                 (self.call(READER, "clock", url="http://127.0.0.1"), USAGE, "HOST:PORT"),
                 (self.call(READER, "clock", url="https://" + self.api), USAGE, "TLS")):

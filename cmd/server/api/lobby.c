@@ -77,6 +77,14 @@ static void take_in(struct lobby *lobby, bool is_full, uint64_t now)
     judge(lobby, &lobby->waiting[lobby->count - 1]);
 }
 
+static bool first_must_go(const struct lobby *lobby)
+{
+    unsigned longest_ms = lobby->count == LOBBY_MAX ? LOOK_MS : lobby->rules->longest_ms;
+
+    return lobby->count > 0 && longest_ms > 0 && lobby->stuck_ms >= lobby->rules->patience_ms &&
+           lobby->waiting[0].since_ms + longest_ms <= lobby->look_ms;
+}
+
 int lobby_next(struct lobby *lobby, unsigned connections)
 {
     const struct lobby_rules *rules = lobby->rules;
@@ -92,8 +100,7 @@ int lobby_next(struct lobby *lobby, unsigned connections)
             if (connections <
                 rules->places + (lobby->waiting[i].kind == NEWCOMER_URGENT ? rules->extra : 0))
                 return take_out(lobby, i);
-        if (lobby->count == LOBBY_MAX && lobby->stuck_ms >= rules->patience_ms &&
-            lobby->waiting[0].since_ms + LOOK_MS <= lobby->look_ms)
+        while (first_must_go(lobby))
             turn_away(take_out(lobby, 0));
         if (lobby->count == LOBBY_MAX || !lobby->has_queue || lobby->is_paused ||
             lobby->listener < 0)

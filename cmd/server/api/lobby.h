@@ -16,6 +16,8 @@ struct lobby_rules {
     /* It turns nobody away until no place has got free for so long, while the node was running. */
     unsigned patience_ms;
     bool (*is_urgent)(const char *head); /* Of a request. NULL: every request is. */
+    /* After that, it turns away whoever has waited for so long. 0: only if the lobby is full. */
+    unsigned longest_ms;
 };
 
 /* Set the first three fields, and leave the others at zero. */

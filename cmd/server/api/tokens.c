@@ -96,6 +96,9 @@ static const char *add_prefix(struct permit *permit, const char *word)
     if (fault || !*limit.prefix)
         return "a prefix has up to 45 bytes of UTF-8 and ends with a separator, as in flag/; * is "
                "no wildcard";
+    /* These end with a separator too, but would cover none of the keys that were meant. */
+    if (strstr(word, "/,") || (strchr("\"'", *word) && word[strlen(word) - 1] == *word))
+        return "prefixes have blanks between them, and no commas or quotes";
     prefixes = realloc(permit->prefixes, (permit->prefix_count + 1) * sizeof(limit));
     if (!prefixes)
         return strerror(ENOMEM);
@@ -154,6 +157,9 @@ static int parse(char *text, size_t size, struct permits *permits, char ret_faul
         return refuse(GOSSIP_ERR_INVALID, "it has zero bytes; save it as UTF-8", ret_fault);
     hash_of("gossip/api-tokens/1", text, size, permits->hash);
     text[size] = '\0';
+    for (char *at = rest; (at = strchr(at, '\r')) != NULL; at++)
+        if (at[1] != '\n')
+            *at = '\n';
     for (size_t number = 1; rest; number++) {
         const char *fault = add_line(permits, strsep(&rest, "\n"));
 

@@ -329,6 +329,24 @@ void queue_refuse(struct gossip *gossip, struct publication *before,
     queue_hand_out(gossip, publication);
 }
 
+void queue_review(struct gossip *gossip,
+                  bool (*may_stay)(void *context, uint64_t ticket, const char *key), void *context)
+{
+    struct publication *before = NULL;
+
+    for (struct publication *at = gossip->first; at != gossip->next; at = at->next)
+        before = at;
+    for (struct publication *at = gossip->next, *next; at != NULL; at = next) {
+        const char *key = at->terms != NULL && *at->terms->key ? at->terms->key : NULL;
+
+        next = at->next;
+        if (at->share != gossip->share || may_stay(context, at->result.ticket, key))
+            before = at;
+        else
+            queue_refuse(gossip, before, at, GOSSIP_ERR_PERMISSION);
+    }
+}
+
 bool queue_begin_next(struct gossip *gossip)
 {
     struct publication *next = gossip->next;
