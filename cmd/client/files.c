@@ -11,6 +11,7 @@
 #include "cmd/base/input.h"
 #include "gossip/format/identity.h"
 #include "gossip/retention.h"
+#include "gossip/state/state.h"
 #include "store/sqlite/sqlite.h"
 
 enum exit_code files_open(const struct directory *directory, struct complaint *ret_locked,
@@ -219,6 +220,31 @@ int files_has_double(struct gossip_store *store, bool *ret_has_double)
 
     *ret_has_double = has_double;
     return result < 0 ? result : GOSSIP_OK;
+}
+
+struct past {
+    bool has_run;
+    bool was_complete;
+};
+
+static int take_past(void *context, const struct gossip_record *record)
+{
+    struct past *past = context;
+
+    if (record->kind != GOSSIP_RECORD_META)
+        return 1;
+    if (strcmp(record->as.meta.name, "boot") == 0)
+        past->has_run = record->as.meta.number > 0;
+    if (strcmp(record->as.meta.name, "stage") == 0)
+        past->was_complete = record->as.meta.number == FILL_DONE;
+    return 0;
+}
+
+bool files_may_lack_values(struct gossip_store *store)
+{
+    struct past past = {0};
+
+    return store->ops->load(store, take_past, &past) >= 0 && past.has_run && !past.was_complete;
 }
 
 void files_close(struct files *files)

@@ -43,4 +43,8 @@ void files_close(struct files *files);
  * an error of the store. */
 int files_has_double(struct gossip_store *store, bool *ret_has_double);
 
+/* Whether the node has run, but its store does not say that it has ever had all values. Only the
+ * opened node knows whether it lacks some. False also if the store cannot be read. */
+bool files_may_lack_values(struct gossip_store *store);
+
 #endif

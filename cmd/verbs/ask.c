@@ -408,7 +408,7 @@ static enum exit_code write_response(const struct ask *ask, const struct api_res
         return response->exit_code;
     }
     if (response->notice.size > 0)
-        complain("%s", response->notice.data);
+        remark(response->notice.data);
     if (ask->out)
         code = output_create(ask->out, &output);
     if (!response->stream) {

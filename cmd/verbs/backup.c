@@ -16,6 +16,7 @@
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
+#include "cmd/client/files.h"
 #include "cmd/verbs/ask.h"
 
 enum {
@@ -78,11 +79,30 @@ static enum exit_code back_up_running(const char *directory, const char *path)
     return EXIT_NO;
 }
 
+/* Any read prints the notice of a node that lacks its values. The copy is made already, so it is no
+ * error if the read fails, for example because the node's key is gone. */
+static void tell_if_incomplete(const char *directory)
+{
+    struct text answer = {0};
+    char ignored[64];
+
+    complain_into(ignored, sizeof(ignored));
+    (void)ask(&(struct ask){.method = "GET",
+                            .path = "/v1/log",
+                            .arguments = {{"limit", "1"}},
+                            .files = true,
+                            .answer = &answer},
+              directory);
+    complain_into(NULL, 0);
+    text_clear(&answer);
+}
+
 static enum exit_code back_up_stopped(const char *name, const char *path)
 {
     struct directory directory;
     struct gossip_store *store;
     enum exit_code code = directory_open(name, EXIT_CONFIGURATION, &directory);
+    bool may_lack;
     int result;
 
     if (code != EXIT_OK)
@@ -104,7 +124,10 @@ static enum exit_code back_up_stopped(const char *name, const char *path)
         complain("backup: %s", store->ops->explain(store));
         code = result == GOSSIP_ERR_EXISTS ? EXIT_NO : exit_for(result);
     }
+    may_lack = code == EXIT_OK && files_may_lack_values(store);
     store->ops->close(store);
+    if (may_lack)
+        tell_if_incomplete(name);
     return code;
 }
 

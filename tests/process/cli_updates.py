@@ -88,6 +88,19 @@ class UpdatesTest(MembersFixture):
         self.check(self.call("b", "log", "--complete", "--timeout", "50ms"), TIMED_OUT, out=b"")
         self.check(self.call("b", "put", "--complete", "k", "v"), USAGE)
         self.assertEqual(self.do("b", "put", "k", "plain"), "b:2")
+        self.down("b")
+        for name, count in ("a", 0), ("b", 1):
+            result = self.call(name, "backup", self.path(name + ".db"))
+            self.assertEqual((result.code, result.err.count("has not caught up")), (OK, count), result)
+
+    def test_a_write_whose_client_has_gone_is_dropped(self):
+        self.start_cut_off("--alone-after", "100ms")
+        with contextlib.closing(Connection(self.path("b"))) as batch:
+            batch.request("PUT", "/v1/values?conditions=1&complete=1", "before\t\nnew\toff\t\tif-absent\nafter\t\n")
+            wait_until(lambda: self.call("b", "get", "before").code == OK, "the first line is written")
+        wait_until(lambda: self.call("b", "get", "after").code == OK, "the last line is written")
+        self.up("a")
+        self.assertEqual(self.do("b", "keys", "--complete").split(), ["after", "before", "k"])
 
     def test_lab(self):
         script = b'''nodes 1
