@@ -46,6 +46,7 @@ static enum exit_code delete_listed(struct deleting *deleting, const char *direc
     struct batcher batcher = {
         .directory = directory,
         .question = {.retry_ms = deletion->retry_ms,
+                     .has_limit = deletion->has_limit,
                      .writes = true,
                      .unsure = "more keys may be deleted: look with `gossip keys`"},
         .take = take_result,

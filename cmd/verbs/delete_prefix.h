@@ -8,7 +8,8 @@
 
 struct prefix_deletion {
     const char *prefix;
-    uint32_t retry_ms; /* These two are as in struct ask. */
+    uint32_t retry_ms; /* These three are as in struct ask. */
+    bool has_limit;
     uint64_t received_by;
     bool fails_over;
     bool only_checks;

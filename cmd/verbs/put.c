@@ -160,6 +160,7 @@ static enum exit_code run_delete(struct command_line *line)
     return delete_prefix(line,
                          &(struct prefix_deletion){.prefix = writing.prefix,
                                                    .retry_ms = writing.question.retry_ms,
+                                                   .has_limit = command_line_has(line, "timeout"),
                                                    .received_by = writing.question.received_by,
                                                    .fails_over = writing.fails_over,
                                                    .only_checks = writing.only_checks});

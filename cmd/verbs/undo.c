@@ -1,6 +1,8 @@
 #include "cmd/args/command.h"
 
 #include <inttypes.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,6 +44,13 @@ struct undoing {
     struct undo_hint hint;
     struct text lines;      /* Not printed yet. */
     enum exit_code printed; /* How printing has gone so far. */
+
+    /* While undo writes, a thread waits for signals, because a request can take any time. */
+    pthread_t watcher;
+    pthread_mutex_t mutex; /* For the plan, the counts and the lines, and for is_over. */
+    sigset_t signals;
+    sigset_t mask; /* The one from before. */
+    bool is_over;
 };
 
 static void print_lines(struct undoing *undoing)
@@ -135,11 +144,88 @@ static void give_up(struct undoing *undoing, struct planned *planned, const char
         print_lines(undoing);
 }
 
+static void give_up_rest(struct undoing *undoing)
+{
+    for (size_t i = 0; i < undoing->count; i++)
+        if (!undoing->plan[i].is_done)
+            give_up(undoing, &undoing->plan[i], "stopped", STOPPED);
+}
+
+/* Returns the signal that ends undo, or 0 after end_watch(). After SIGHUP nobody may see the old
+ * values, so undo goes on and writes them. */
+static int await_ending(struct undoing *undoing)
+{
+    bool is_over = false;
+    int number;
+
+    while (!is_over && sigwait(&undoing->signals, &number) == 0) {
+        if (number != SIGHUP)
+            return number;
+        pthread_mutex_lock(&undoing->mutex);
+        is_over = undoing->is_over;
+        pthread_mutex_unlock(&undoing->mutex);
+    }
+    return 0;
+}
+
+static void *watch_signals(void *context)
+{
+    struct undoing *undoing = context;
+    int number = await_ending(undoing);
+
+    if (number == 0)
+        return NULL;
+    pthread_mutex_lock(&undoing->mutex);
+    give_up_rest(undoing);
+    print_lines(undoing);
+    complain("undo: stopped by a signal, with at least %" PRIu64
+             " of %zu written; repeat the command to go on, or put the old values that it has "
+             "printed",
+             undoing->written, undoing->count);
+    /* Further signals stay blocked until here, because timeout(1) sends its own twice. */
+    raise(number);
+    pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
+    abort(); /* The signal was neither blocked nor ignored. */
+}
+
+/* Returns false after an error message. */
+static bool begin_watch(struct undoing *undoing)
+{
+    static const int endings[] = {SIGINT, SIGTERM};
+    struct sigaction action;
+
+    pthread_sigmask(SIG_SETMASK, NULL, &undoing->mask);
+    sigemptyset(&undoing->signals);
+    sigaddset(&undoing->signals, SIGHUP);
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
+        if (sigaction(endings[i], NULL, &action) == 0 && action.sa_handler == SIG_DFL &&
+            !sigismember(&undoing->mask, endings[i]))
+            sigaddset(&undoing->signals, endings[i]);
+    pthread_sigmask(SIG_BLOCK, &undoing->signals, NULL);
+    if (pthread_create(&undoing->watcher, NULL, watch_signals, undoing) == 0)
+        return true;
+    pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
+    complain("undo: cannot start a thread, so nothing was written; check the limits of this "
+             "process");
+    return false;
+}
+
+/* Call this with the mutex, which it releases. */
+static void end_watch(struct undoing *undoing)
+{
+    undoing->is_over = true;
+    pthread_kill(undoing->watcher, SIGHUP);
+    pthread_mutex_unlock(&undoing->mutex);
+    pthread_join(undoing->watcher, NULL);
+    pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
+}
+
 static enum exit_code take_result(void *taker, const struct batcher_result *result)
 {
     struct undoing *undoing = taker;
     struct planned *planned = &undoing->plan[result->tag];
 
+    pthread_mutex_lock(&undoing->mutex);
     if (result->dot) {
         planned->is_done = true;
         undo_hint_note(&undoing->hint, result->key, result->dot);
@@ -148,6 +234,7 @@ static enum exit_code take_result(void *taker, const struct batcher_result *resu
         give_up(undoing, planned, "stale", STALE);
     }
     planned->may_be_absent = false;
+    pthread_mutex_unlock(&undoing->mutex);
     return EXIT_OK;
 }
 
@@ -160,16 +247,21 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
     for (size_t i = 0; i < undoing->count && code == EXIT_OK; i++) {
         const struct json_values *old = &undoing->plan[i].old;
         struct batch_row row = batcher_row_of(old, 0);
+        bool is_done;
 
+        pthread_mutex_lock(&undoing->mutex);
+        is_done = undoing->plan[i].is_done;
+        pthread_mutex_unlock(&undoing->mutex);
         row.context = condition == GOSSIP_IF_UNCHANGED ? old->context : NULL;
         row.condition = condition;
-        if (!undoing->plan[i].is_done)
+        if (!is_done)
             code = batcher_add(batcher, &row, i);
     }
     return code == EXIT_OK ? batcher_flush(batcher) : code;
 }
 
-/* Whether a second run would find the range. This asks for the plan of one key. */
+/* Whether a second run would find the range. This asks for the plan of one key. Once undo has
+ * written, the answer is of no use: those events can make the node prune the range at any time. */
 static bool can_plan_again(const struct undoing *undoing, const char *directory)
 {
     struct text answer = {0};
@@ -197,21 +289,27 @@ static enum exit_code write_plan(struct undoing *undoing, const char *directory)
                                            .unsure = "more keys may be written"},
                               .take = take_result,
                               .taker = undoing};
-    enum exit_code code = send_writes(undoing, &batcher, GOSSIP_IF_UNCHANGED);
     struct text key = {0};
+    enum exit_code code;
+    bool gives_up;
 
+    if (!begin_watch(undoing))
+        return EXIT_MEMORY;
+    code = send_writes(undoing, &batcher, GOSSIP_IF_UNCHANGED);
     if (code == EXIT_OK)
         code = send_writes(undoing, &batcher, GOSSIP_IF_ABSENT);
+    gives_up = code != EXIT_OK && (undoing->written > 0 || !can_plan_again(undoing, directory));
+    pthread_mutex_lock(&undoing->mutex);
+    if (gives_up)
+        give_up_rest(undoing);
+    print_lines(undoing);
+    end_watch(undoing);
     if (code != EXIT_OK && batcher.failed_tag < undoing->count) {
         text_add_quoted(&key, undoing->plan[batcher.failed_tag].old.key);
         complain("undo: stopped at the key %s, with %" PRIu64
                  " of %zu written; repeat the command to go on, or narrow it with --key",
                  room_text(&key), undoing->written, undoing->count);
     }
-    if (code != EXIT_OK && !can_plan_again(undoing, directory))
-        for (size_t i = 0; i < undoing->count; i++)
-            if (!undoing->plan[i].is_done)
-                give_up(undoing, &undoing->plan[i], "stopped", STOPPED);
     text_clear(&key);
     batcher_clear(&batcher);
     return code;
@@ -250,7 +348,7 @@ static enum exit_code undo(struct undoing *undoing, const char *directory)
     print_lines(undoing);
     if (code == EXIT_OK)
         code = undoing->printed;
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && undoing->count > 0)
         code = write_plan(undoing, directory);
     if (code == EXIT_OK)
         add_summary(undoing);
@@ -267,6 +365,7 @@ static enum exit_code undo(struct undoing *undoing, const char *directory)
 static enum exit_code run(struct command_line *line)
 {
     struct undoing undoing = {
+        .mutex = PTHREAD_MUTEX_INITIALIZER,
         .question = {.method = "GET",
                      .path = "/v1/undo",
                      .retry_ms = ASK_RETRY_MS,

@@ -11,6 +11,7 @@ import json
 import os
 import pty
 import shutil
+import signal
 import socketserver
 import sqlite3
 import subprocess
@@ -44,6 +45,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.asked.append(dict(urllib.parse.parse_qsl(query), line=self.command + " " + path, body=body))
         text = self.server.answers.pop(0) if self.server.answers else answer()
+        if callable(text):
+            text = text()
         with contextlib.suppress(OSError):
             self.wfile.write((text or "").encode())
 
@@ -157,6 +160,50 @@ class SetAnswersTest(CommandFixture):
             self.assertEqual((result.code, b"v" * 200 in result.out), (code, is_printed), result)
             if later[0] == stale:
                 self.assertTrue(self.server.asked[2]["body"].endswith(b"\tif-absent\n"))
+
+    def two_old_values(self):
+        return answer("".join(json.dumps({"key": key, "action": "put", "context": "c",
+                                          "old": [{"dot": "n1:1", "time": "", "data": "old-" + key}]}) + "\n"
+                              for key in "ab"))
+
+    def test_undo_that_has_written_does_not_count_on_a_second_plan(self):
+        plan = self.two_old_values()
+        result = gossip(*self.command("undo n1:2 --yes", plan, answer('{"dot":"n1:9"}\n'), refusal(507, NO), plan))
+        self.assertEqual(result.code, NO)
+        self.assertRegex(result.out, rb"^stopped +b .*; before old-b\n$")
+
+    def test_undo_gives_up_nothing_at_a_signal(self):
+        """The signal comes while the node has not answered the second write."""
+        written, printed = answer('{"dot":"n1:9"}\n'), rb"^stopped +b .*; before old-b\n$"
+        done = rb"^2 keys: 2 written, 0 skipped, 0 refused\n$"
+        for number, start, ends in ((signal.SIGINT, "--default-signal", True), (signal.SIGTERM, "--default-signal", True),
+                                    (signal.SIGHUP, "--default-signal", False), (signal.SIGINT, "--ignore-signal", False)):
+            is_asked, may_answer = threading.Event(), threading.Event()
+
+            def held(is_asked=is_asked, may_answer=may_answer):
+                is_asked.set()
+                may_answer.wait(PATIENCE)
+                return written
+
+            words = self.command("undo n1:2 --yes", self.two_old_values(), written, held)
+            with subprocess.Popen(["env", start + "=INT,TERM,HUP", GOSSIP, *words], stdout=subprocess.PIPE,
+                                  stderr=subprocess.PIPE, env=environment()) as undo:
+                self.assertTrue(is_asked.wait(PATIENCE))
+                undo.send_signal(number)
+                undo.send_signal(number)  # As timeout(1) does.
+                if not ends:
+                    may_answer.set()
+                out, err = undo.communicate(timeout=PATIENCE)
+            may_answer.set()
+            self.assertEqual((undo.returncode, b"at least 1 of 2 written" in err), (-number if ends else OK, ends), err)
+            self.assertRegex(out, printed if ends else done)
+
+    def test_batches_with_conditions_get_the_limit(self):
+        listed = answer("".join('{"key":"%s","count":1,"values":[],"context":"c"}\n' % key for key in "ab"))
+        for line, first in ("delete --all", listed), ("undo n1:2 --yes", self.two_old_values()):
+            for option, limit in ("", None), (" --timeout 30s", "30000"):
+                asked = self.asked(line + option, NO, first, refusal(507, NO))
+                self.assertEqual(asked[1].get("timeout_ms"), limit, line)
 
     def test_old_node_gets_a_condition_without_its_limit(self):
         asked = self.asked("put --if-absent --timeout 30s k v", OK, refusal(405, USAGE), refusal(400, USAGE))
