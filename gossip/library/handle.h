@@ -56,6 +56,7 @@ struct gossip {
     struct notices notices;
     struct notices *logged; /* A second queue of them, for a server's log; or NULL. */
 
+    bool is_told_incomplete; /* See notice_reading(). */
     bool is_ahead; /* The application was told that our stamps are ahead of the wall clock. */
 
     /* disk/room.h explains these. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/library/handle.h"
+#include "gossip/sync/readiness.h"
 
 struct text_notice {
     struct text_notice *next;
@@ -63,6 +64,18 @@ void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
 void notice_push_kind(struct gossip *gossip, enum gossip_notice_kind kind)
 {
     notice_push(gossip, &(struct gossip_notice){.kind = kind});
+}
+
+/* A client of a socket is told in its answer, and the server's log needs no line for a read. */
+void notice_reading(struct gossip *gossip)
+{
+    bool lacks_values = !readiness_has_values(gossip->node);
+
+    if (gossip->requester != REQUESTER_PROGRAM)
+        return;
+    if (lacks_values && !gossip->is_told_incomplete)
+        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_INCOMPLETE}, NULL);
+    gossip->is_told_incomplete = lacks_values;
 }
 
 void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects)

@@ -31,6 +31,10 @@ void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
 void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text);
 void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects);
 
+/* Call it when a reading is opened. If the node lacks its values, the program gets one notice, and
+ * no other until it has read at a node that has them. */
+void notice_reading(struct gossip *gossip);
+
 /* For an import: pushes only what cuts have taken back. Nobody pops notices meanwhile, so the keys
  * get half of the queue, and the rest is counted. That leaves room for the notices of a floor. */
 void notices_push_taken_back(struct gossip *gossip, const struct gossip_effects *effects);

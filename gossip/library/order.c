@@ -79,6 +79,7 @@ int gossip_log_open(struct gossip *gossip, enum gossip_log_kind kind, struct gos
         log->heads[i].last = kind == GOSSIP_LOG_EVENTS ? counts : author->stored.have;
     }
     skip_pruned(log);
+    notice_reading(gossip);
     *ret_log = log;
     return GOSSIP_OK;
 }

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "gossip/library/host.h"
+#include "gossip/reader.h"
 
 enum { OLD, NEW };
 enum { ALONE_MS = 10000, STALL_MS = 60000, RESULTS_MAX = 4 };
@@ -135,6 +136,76 @@ static void cut_off_node_ends_each_wait(struct story *story)
 }
 LONG_STORY(cut_off_node_ends_each_wait, 2)
 
+static void count_notice(void *count, uint64_t time_ms, const char *line)
+{
+    (void)time_ms;
+    *(unsigned *)count += strcmp(line, "n2 notices: incomplete " STORY_KEY) == 0;
+}
+
+static void cut_off_node_names_the_key(struct story *story)
+{
+    struct world *world = begin(story, 0);
+    unsigned count = 0;
+
+    world_isolate(world, NEW);
+    world_set_narrator(world, count_notice, &count);
+    set_default(world, NEW, STORY_KEY, false, 0);
+    set_default(world, NEW, STORY_KEY, true, 0);
+    assert_true(world_run_until(world, has_no_write_left, STORY_HOUR_MS));
+    assert_int_equal(results.errors[1], GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(count, 1);
+    world_set_narrator(world, NULL, NULL);
+    story_end(story);
+}
+LONG_STORY(cut_off_node_names_the_key, 2)
+
+enum reading { READING_VALUES, READING_HISTORY, READING_READER, READING_LOG, READINGS };
+
+/* Returns how many notices say that the node lacks its values. */
+static unsigned read_once(struct gossip *gossip, enum reading reading)
+{
+    const struct gossip_query query = {.size = sizeof(query), .key = STORY_KEY};
+    struct gossip_values *values = NULL;
+    struct gossip_history *history = NULL;
+    struct gossip_reader *reader = NULL;
+    struct gossip_log *log = NULL;
+    struct gossip_notice notice;
+    unsigned count = 0;
+
+    if (reading == READING_VALUES)
+        assert_int_equal(gossip_values_open(gossip, &query, &values), GOSSIP_OK);
+    else if (reading == READING_HISTORY)
+        assert_int_equal(gossip_history_open(gossip, STORY_KEY, &history), GOSSIP_OK);
+    else if (reading == READING_READER)
+        assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
+    else
+        assert_int_equal(gossip_log_open(gossip, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);
+    gossip_values_close(values);
+    gossip_history_close(history);
+    gossip_reader_close(reader);
+    gossip_log_close(log);
+    while (gossip_notice_pop(gossip, &notice) == 1)
+        count += notice.kind == GOSSIP_NOTICE_INCOMPLETE && notice.number == 0;
+    return count;
+}
+
+static void first_read_says_that_values_lack(struct story *story)
+{
+    for (enum reading reading = 0; reading < READINGS; reading++) {
+        struct world *world =
+            story_begin_with(story, 1, &(struct world_options){.nodes_max = 2, .unchecked = true});
+
+        fill(world, 0);
+        world_isolate(world, world_add(world));
+        world_run(world, 2 * ALONE_MS);
+        assert_int_equal(read_once(world_gossip(world, OLD), reading), 0);
+        assert_int_equal(read_once(world_gossip(world, NEW), reading), 1);
+        assert_int_equal(read_once(world_gossip(world, NEW), reading), 0);
+        story_end(story);
+    }
+}
+LONG_STORY(first_read_says_that_values_lack, 2)
+
 static void peer_dies_while_values_come(struct story *story)
 {
     struct world *world = begin(story, 600);
@@ -196,6 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY_TEST(condition_waits_while_values_come), STORY_TEST(cut_off_node_ends_each_wait),
         STORY_TEST(peer_dies_while_values_come),       STORY_TEST(restarted_node_waits),
+        STORY_TEST(cut_off_node_names_the_key),        STORY_TEST(first_read_says_that_values_lack),
         STORY_TEST(ten_new_nodes_change_no_value),
     };
 

@@ -482,6 +482,9 @@ static void take_notices(struct world_node *node)
     struct gossip_notice notice;
 
     while (notices_pop(notices, &notice) == 1) {
+        /* This one answers a read, and a run must not depend on who has looked at it. */
+        if (notice.kind == GOSSIP_NOTICE_INCOMPLETE && notice.number == 0)
+            continue;
         trace_notice(&node->world->trace, &notice);
         if (world_checker_of(node) != NULL)
             checker_notice(node->world->checker, node->number, &notice);

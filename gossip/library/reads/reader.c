@@ -224,6 +224,7 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
     reader->keep_from = reader->after + 1;
     reader->keep_ms = UINT64_MAX;
     reader->runs = gossip->runs;
+    notice_reading(gossip);
     *ret_reader = reader;
     return GOSSIP_OK;
 }

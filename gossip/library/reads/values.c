@@ -228,6 +228,7 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
         gossip_values_close(values);
         return error;
     }
+    notice_reading(gossip);
     *ret_values = values;
     return GOSSIP_OK;
 }
