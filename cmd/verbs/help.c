@@ -139,7 +139,7 @@ static const struct {
      "                 datagrams <= N [per event or per delivery]: also >=\n"
      "    NODES        NODE ..., n1..n15, * for all (in a partition: others); to expect: running\n"
      "    SOME         NODES, or any COUNT [of NODES]: the seed chooses\n"
-     "    IF           after READ, if-match READ; for a put also if-absent\n"
+     "    IF           after READ, if-match READ [complete]; for a put also if-absent [complete]\n"
      "    STATE        active, alive, heard, silent, left, evicted or unknown\n"
      "    TEXT         in writes and commands, \\# is a new number, \\{9} 1 to 9, \\@ the node\n"
      "    DOT          n1:3; n1'2:1 of its second epoch\n"

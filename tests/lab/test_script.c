@@ -52,6 +52,9 @@ static const struct {
      "2: found \"\\\\xff\", expected a key: 1 to 256 bytes of UTF-8, without \\x00"},
     {BYTES("nodes 2\ndelete n1 \"k\" \"v\"\n"),
      "2: found \"v\", expected after READ, if-match READ, received-by N, or the end of the line"},
+    {BYTES("nodes 2\ndelete n1 \"k\" complete\n"),
+     "2: found complete, expected after READ, if-match READ, received-by N, or the end of the "
+     "line"},
     {BYTES("nodes 2\nput n1 \"k\" \"v\" after r\n"),
      "2: found r, expected the name of an earlier read: get NODE \"KEY\" as NAME"},
     {BYTES("nodes 2\nget n1 \"j\" as r\ndelete n1 \"k\" after r\n"),

@@ -116,6 +116,25 @@ class UpdatesTest(MembersFixture):
             result = gossip("lab", "run", "--on", place, "-", stdin=script, cwd=self.root)
             self.assertEqual(result.code, OK, result)
 
+    def test_lab_complete(self):
+        """n2 is new and cut off, so it judges only the first condition."""
+        script = b'''nodes 2 down n2
+            config * alone-after = 100ms
+            put n1 "k" "on"
+            expect values n1 "k" "on" within 60s
+            stop n1
+            start n2
+            put n2 "judged" "off" if-absent
+            put n2 "k" "off" if-absent complete
+            expect values n2 "judged" "off" within 60s
+            start n1
+            expect refused n2 1 within 60s
+            expect values * "k" "on" within 60s
+            '''
+        for place in "sim", "local":
+            result = gossip("lab", "run", "--on", place, "-", stdin=script, cwd=self.root)
+            self.assertEqual(result.code, OK, result)
+
     def test_resolve_lets_another_node_go_first(self):
         self.add("b")
         none = self.context("k")

@@ -315,6 +315,8 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
         start_value_target(given->key, &publication->target);
     if (given->condition != GOSSIP_ALWAYS)
         text_add(&publication->target, given->context ? "&if=unchanged" : "&if=absent");
+    if (given->complete)
+        text_add(&publication->target, "&complete=1");
     if (given->ttl_ms > 0)
         text_print(&publication->target, "&ttl_ms=%" PRIu64, given->ttl_ms);
     if (given->received_by > 0)

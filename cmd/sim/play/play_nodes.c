@@ -219,6 +219,7 @@ static bool publish(struct play *play, const struct statement *statement, unsign
         .deletes = statement->kind == STATEMENT_DELETE,
         .context = statement->read > 0 ? play_reading(play, statement->read)->context : NULL,
         .condition = statement->condition,
+        .complete = statement->complete,
         .ttl_ms = statement->ttl_ms,
         .received_by = statement->received_by,
     };

@@ -335,7 +335,8 @@ struct statement {
     uint32_t drift_ppm;
     char *program; /* The path after `with`; "": this program; NULL: the same as before. */
 
-    uint64_t condition; /* These three are as in struct gossip_publication. */
+    uint64_t condition; /* These four are as in struct gossip_publication. */
+    uint64_t complete;
     uint64_t ttl_ms;
     uint64_t received_by;
     unsigned rights; /* Of an invitation, with its expiry. */

@@ -70,17 +70,21 @@ void reader_read_terms(struct script_reader *reader, struct statement *statement
         [STATEMENT_DELETE] = "after READ, if-match READ, received-by N"};
 
     while (!reader->failed && !reader_is_at_end(reader)) {
+        bool may_complete = statement->condition != GOSSIP_ALWAYS && !statement->complete;
+
         if (take_replaced(reader, statement))
             continue;
-        if (statement->kind == STATEMENT_PUT && statement->ttl_ms == 0 &&
-            reader_take_word(reader, "ttl"))
+        if (may_complete && reader_take_word(reader, "complete"))
+            statement->complete = true;
+        else if (statement->kind == STATEMENT_PUT && statement->ttl_ms == 0 &&
+                 reader_take_word(reader, "ttl"))
             statement->ttl_ms = reader_need_time(reader, "how long it lives", 1, GOSSIP_TTL_MAX_MS);
         else if (statement->received_by == 0 && reader_take_word(reader, "received-by"))
             statement->received_by =
                 reader_need_number(reader, "how many other members", 1, SCRIPT_NODES_MAX);
         else
-            reader_refuse(reader, reader_peek(reader), "%s, or the end of the line",
-                          terms[statement->kind]);
+            reader_refuse(reader, reader_peek(reader), "%s%s, or the end of the line",
+                          may_complete ? "complete, " : "", terms[statement->kind]);
     }
 }
 
