@@ -483,6 +483,24 @@ static void withhold(struct gossip_node *node, struct peer *peer, struct wire_pu
     pull->want_count = kept;
 }
 
+/* A peer without a slot still gets its own events. If it lacks any, its store was set back, and it
+ * waits only a few seconds for them before it writes others with the same numbers (amnesia.h). */
+static void want_only_own(const struct gossip_node *node, const struct peer *peer,
+                          struct wire_pull *pull)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < pull->want_count; i++) {
+        uint32_t number = authors_find(&node->authors, pull->wants[i].author);
+        const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+
+        if (author != NULL && author->stored.cut == 0 &&
+            memcmp(author->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0)
+            pull->wants[kept++] = pull->wants[i];
+    }
+    pull->want_count = kept;
+}
+
 /* A member that has left gets only its own events, and those that it had when it left. If its store
  * was set back, it learns from them that it has left. */
 static int want_no_later(struct gossip_node *node, const struct peer *peer, struct wire_pull *pull)
@@ -565,7 +583,7 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
     withhold(node, peer, &copy);
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
     if (*ret_error >= 0 && !slots_admit_answer(node, peer, &copy))
-        copy.want_count = 0;
+        want_only_own(node, peer, &copy);
     if (*ret_error >= 0)
         *ret_error = serve_window(node, peer->flow, &copy);
     return GOSSIP_DATAGRAM_ACCEPTED;

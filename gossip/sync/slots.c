@@ -14,6 +14,10 @@ enum {
     /* In this time, exchanges bring a peer what others have got. */
     SPREAD_MS = 3000,
     QUEUE_MS = 100, /* What a line can usually queue. */
+    /* A line may be found narrow before anything is acked. We then assume this rate. */
+    SLOWEST_RATE = 1000,
+    /* If the line was not busy for so long, no peer waits longer than that again. */
+    IDLE_MS = 15000,
 };
 
 bool slots_admit_push(const struct gossip_node *node, const struct peer *peer,
@@ -87,8 +91,9 @@ static bool is_overdue(struct gossip_node *node, struct peer *peer, const struct
                        uint64_t bytes)
 {
     struct slot_wait *wait = &peer->flow->wait;
+    const struct uplink *uplink = &node->uplink;
     uint64_t due_ms =
-        node->now_ms + SPREAD_MS + 2 * bytes * SECOND_MS / (node->uplink.capacity + 1);
+        node->now_ms + SPREAD_MS + 2 * bytes * SECOND_MS / most(uplink->capacity + 1, SLOWEST_RATE);
 
     if (!asks_again(wait, pull)) {
         /* By chance, so that progress with one author cannot hide the wait for another. */
@@ -100,6 +105,11 @@ static bool is_overdue(struct gossip_node *node, struct peer *peer, const struct
     }
     if (node->slots.takeover_ms == 0)
         node->slots.takeover_ms = due_ms;
+    /* The peers with a slot get nothing, and so the capacity is never corrected. */
+    if (node->now_ms - most(uplink->busy_ms, uplink->found_ms) >= IDLE_MS) {
+        wait->due_ms = least(wait->due_ms, node->now_ms + IDLE_MS);
+        node->slots.takeover_ms = least(node->slots.takeover_ms, node->now_ms + IDLE_MS);
+    }
     return node->now_ms >= most(wait->due_ms, node->slots.takeover_ms);
 }
 

@@ -8,11 +8,12 @@
  *
  * Answers. While the line is busy with the answer to one peer, the peers that hear this one get an
  * empty answer. Peers that do not hear each other, as in a star, are served side by side, as far as
- * their least windows fit the line.
+ * their least windows fit the line. A peer needs no slot for events that it has written itself.
  *
- * A peer with a slot may be slow, or keep the events to itself. So it keeps others out only while
- * the line is busy. And a peer that is turned away takes the slot if it still asks for the same
- * event after the line has had twice the time for what was under way.
+ * A peer with a slot may be slow, or keep the events to itself. So while the line is not busy, it
+ * counts only with half a least window. And a peer that is turned away takes the slot if it still
+ * asks for the same event after the line has had twice the time for what was under way, or has not
+ * been busy for half a minute.
  */
 #ifndef GOSSIP_SLOTS_H
 #define GOSSIP_SLOTS_H

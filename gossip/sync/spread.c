@@ -45,6 +45,8 @@ enum {
     /* Up to this many former members are listed as not heard, for peers that do not yet know that
      * they are out. If there are more, we list none, since they would crowd out present members. */
     FORMER_LISTED = GOSSIP_SPREAD_IDS / 4,
+    /* After so many periods, exchanges have brought others what we pushed to only a few peers. */
+    FETCHED_PERIODS = 5,
 };
 
 /* How many peers a Spread message covers. listed() returns each of them. */
@@ -371,7 +373,8 @@ static bool is_remote(const struct gossip_node *node, const struct peer *peer)
 /* Who gets a push. */
 enum audience {
     TO_THE_APART, /* Those that the source of the events does not reach. */
-    TO_ALL,       /* All peers but the author, directly or by relays. */
+    TO_ALL,       /* All peers but the author, directly or by relays, as far as slots.h allows. */
+    TO_ALL_LAST,  /* The same without that limit, since we stop and cannot be asked later. */
     TO_FORWARDER, /* Our forwarder, and the peers that it does not hear. */
 };
 
@@ -526,14 +529,36 @@ static int push_own(struct gossip_node *node, bool may_wait)
     return error < 0 ? error : push_causes(node);
 }
 
+/* A narrow line without a forwarder pushes to only a few peers, which may be dead. Returns the
+ * first of the own events that wait, or else the newest one if it is recent; 0: there is none. */
+static uint64_t first_for_few(const struct gossip_node *node)
+{
+    const struct spread_gathered *gathered = &node->gathered;
+    const struct author *author;
+
+    if (!node->uplink.is_narrow)
+        return 0;
+    if (gathered->first != 0)
+        return gathered->first;
+    if (gathered->next_ms == 0 ||
+        node->now_ms > gathered->next_ms + node_periods(node, FETCHED_PERIODS))
+        return 0;
+    author = node->authors.items[gathered->author];
+    return author->saved > author->stored.floor ? author->saved : 0;
+}
+
 int spread_push_rest(struct gossip_node *node)
 {
+    uint64_t first = first_for_few(node);
+    uint32_t author = node->gathered.author;
     int error = push_own(node, false);
-    uint64_t first = forward_stop(node);
 
-    return error < 0 || first == 0
-               ? error
-               : push_author(node, node->forwarding.author, first, PUSH_MAX, TO_ALL);
+    if (node->forwarding.forwarder != NO_PEER) {
+        author = node->forwarding.author;
+        first = forward_stop(node);
+    }
+    return error < 0 || first == 0 ? error
+                                   : push_author(node, author, first, PUSH_MAX, TO_ALL_LAST);
 }
 
 /* The size of an author's events in this batch. */

@@ -51,7 +51,8 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
                   bool is_new);
 
 /* The node stops. Pushes the own events that still wait, and to all peers those that a forwarder
- * may not have passed on. IO, DAMAGED, NOMEM. */
+ * may not have passed on, or the last ones if a narrow line sent them to only a few. IO, DAMAGED,
+ * NOMEM. */
 int spread_push_rest(struct gossip_node *node);
 
 int spread_time(struct gossip_node *node);

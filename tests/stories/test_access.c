@@ -15,6 +15,8 @@
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
+#include "gossip/sync/serve.h"
+#include "gossip/sync/uplink.h"
 #include "tests/campaign/site.h"
 
 enum { NODES = 10, SITE = NODES - 1, SEEDS = 3, MEGABYTE = 1000000 };
@@ -444,6 +446,131 @@ static void narrow_office_serves_all_shops(struct story *story)
     story_end(story);
 }
 
+/* The peers to which the site pushes have just died. */
+static void put_and_stop_on_a_full_line_reaches_all(struct story *story)
+{
+    for (unsigned is_forwarded = 0; is_forwarded < 2; is_forwarded++) {
+        struct world *world = begin(story, NODES, &megabit);
+        struct gossip_node *site = core_of(world, SITE);
+        uint64_t seq;
+
+        site->forwarding.pause_ms = is_forwarded ? 0 : UINT64_MAX;
+        fill_half(world, &megabit, 4000);
+        assert_int_equal(site->forwarding.forwarder != NO_PEER, is_forwarded);
+        world_run(world, 3 * STORY_SECOND_MS); /* The monitor confirms all so far. */
+        assert_in_range(uplink_copies(site), 0, 4);
+        seq = story_have(world, SITE, SITE);
+        for (size_t i = 0; i < site->peers.met_count; i++) {
+            if (i < 4 || site->peers.met[i] == site->forwarding.forwarder)
+                world_kill(world, node_of(world, site->peers.met[i]), VIRTUAL_DAMAGE_NONE);
+        }
+        assert_true(world_publish(world, SITE, "y", 1));
+        world_run(world, 5);
+        world_stop(world, SITE);
+        world_run(world, 5 * STORY_SECOND_MS);
+        world_isolate(world, SITE);
+        world_start(world, SITE); /* story_have() asks it for its author. */
+        for (unsigned i = 0; i < SITE; i++) {
+            if (world_state(world, i) == WORLD_UP)
+                assert_int_equal(story_have(world, i, SITE), seq + 1);
+        }
+        story_end(story);
+    }
+}
+
+/* Loses all but the smallest datagrams from the site to one node, or to all with NODES. */
+static bool lose_parts(void *context, unsigned from, unsigned to,
+                       const struct gossip_datagram *datagram)
+{
+    const struct story_lost *lost = context;
+
+    return from == lost->from && (lost->to == NODES || to == lost->to) && datagram->size > 380;
+}
+
+static bool is_turning_away(struct world *world)
+{
+    return core_of(world, site_node(world))->slots.takeover_ms != 0;
+}
+
+/* The line is found narrow before any byte is acked. Then it recovers, but for the peer with the
+ * slot. */
+static void line_of_unknown_width_keeps_nobody_waiting(struct story *story)
+{
+    static const uint8_t payload[1000];
+    struct world *world = begin(story, 4, &wide);
+    struct story_lost lost = {.from = 3, .to = NODES};
+    uint64_t seq = story_have(world, 3, 3) + 100;
+
+    world_set_tap(world, lose_parts, &lost);
+    for (unsigned i = 0; i < 100; i++)
+        assert_true(world_publish(world, 3, payload, sizeof(payload)));
+    assert_true(world_run_until(world, is_turning_away, STORY_MINUTE_MS));
+    lost.to = node_of(world, core_of(world, 3)->slots.newest->number);
+    for (unsigned i = 0; i < 3; i++) {
+        if (i != lost.to)
+            story_unlink(world, i, lost.to);
+    }
+    world_run(world, 45 * STORY_SECOND_MS);
+    assert_int_equal(story_have(world, (lost.to + 1) % 3, 3), seq);
+    story_end(story);
+}
+
+/* A shop's whole machine is set back while the office serves the others. Only the office has the
+ * shop's events, and the shop waits for them only briefly before it writes again. */
+static void restored_shop_gets_its_events_from_a_busy_office(struct story *story)
+{
+    struct world *world = begin(story, NODES, &quarter_megabit);
+    uint32_t author = core_of(world, 0)->self;
+    uint64_t seq;
+
+    for (unsigned i = 0; i < SITE; i++) {
+        for (unsigned j = 0; j < i; j++)
+            story_unlink(world, i, j);
+    }
+    world_run(world, 5 * STORY_MINUTE_MS);
+    world_stop(world, 0);
+    world_backup(world, 0);
+    world_start(world, 0);
+    seq = story_tells(world, 0, "lost");
+    story_await(world, SITE, 0, seq);
+    world_stop(world, 0);
+    assert_true(world_restore(world, 0));
+    site_write_offline(world, 4, 500000);
+    assert_true(world_run_until(world, is_turning_away, 2 * STORY_MINUTE_MS));
+    world_run(world, 10 * STORY_SECOND_MS);
+    world_start(world, 0);
+    /* It goes on after its lost event, or begins a new epoch. */
+    assert_true(story_tells(world, 0, "new") > seq || core_of(world, 0)->self != author);
+    story_end(story);
+}
+
+/* Released versions before 0.3.0, and a node that fetches a branch, ask for answers that do not
+ * flow. */
+static void answer_that_does_not_flow_is_cut(struct story *story)
+{
+    static const uint8_t payload[MEGABYTE];
+    struct world *world = begin(story, NODES, &megabit);
+    struct gossip_node *site = core_of(world, SITE);
+    struct wire_pull pull = {
+        .request = 1, .events = GOSSIP_WINDOW_EVENTS, .size = GOSSIP_WINDOW_BYTES, .want_count = 1};
+    uint64_t seq = story_have(world, SITE, SITE) + 1;
+    int error = GOSSIP_OK;
+
+    assert_true(world_publish(world, SITE, payload, sizeof(payload)));
+    assert_true(world_run_until(world, world_agrees, 5 * STORY_MINUTE_MS));
+    world_run(world, STORY_SECOND_MS);
+    assert_true(site->uplink.is_narrow);
+    pull.wants[0] = (struct wire_want){
+        .author = site->authors.items[site->self]->stored.id, .first = seq, .last = seq};
+    site->step.is_taken = false;
+    batch_start(&site->batch, &site->authors);
+    assert_int_equal(serve_pull(site, site->peers.met[0], &pull, &error), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(error, GOSSIP_OK);
+    assert_in_range(site->batch.datagram_count, 16, 32);
+    world_tell(world, SITE, "turn");
+    story_end(story);
+}
+
 static void slow_reader_fetches_each_event_once(struct story *story)
 {
     static const struct {
@@ -598,6 +725,9 @@ SITE_STORY(backlog_crosses_the_line_about_once)
 SITE_STORY(backlog_crosses_a_line_that_has_got_worse)
 SITE_STORY(peer_with_a_slot_cannot_hold_events_back)
 SITE_STORY(narrow_office_serves_all_shops)
+SITE_STORY(put_and_stop_on_a_full_line_reaches_all)
+SITE_STORY(line_of_unknown_width_keeps_nobody_waiting)
+SITE_STORY(answer_that_does_not_flow_is_cut)
 SITE_STORY(slow_reader_fetches_each_event_once)
 SITE_STORY(large_events_cross_an_awful_link_about_once)
 SITE_STORY(trickling_source_is_overtaken)
@@ -609,6 +739,12 @@ static void test_busy_sender_fills_the_link(void **state)
 {
     (void)state;
     story_tell_over(busy_sender_fills_the_link, WORLD_SQLITE, SEEDS);
+}
+
+static void test_restored_shop_gets_its_events_from_a_busy_office(void **state)
+{
+    (void)state;
+    story_tell_over(restored_shop_gets_its_events_from_a_busy_office, WORLD_SQLITE, SEEDS);
 }
 
 int main(void)
@@ -633,6 +769,10 @@ int main(void)
         STORY_TEST(backlog_crosses_a_line_that_has_got_worse),
         STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
         STORY_TEST(narrow_office_serves_all_shops),
+        STORY_TEST(put_and_stop_on_a_full_line_reaches_all),
+        STORY_TEST(line_of_unknown_width_keeps_nobody_waiting),
+        STORY_TEST(restored_shop_gets_its_events_from_a_busy_office),
+        STORY_TEST(answer_that_does_not_flow_is_cut),
         STORY_TEST(slow_reader_fetches_each_event_once),
         STORY_TEST(large_events_cross_an_awful_link_about_once),
         STORY_TEST(trickling_source_is_overtaken),
