@@ -6,6 +6,8 @@ enum {
     UNANSWERED_PERIODS = 30,
     UNANSWERED_LEAST_MS = 30000,
     UNANSWERED_TRIES = 10, /* On a slow link so many take longer than that. */
+    WITNESS_TRIES = 2,
+    TALKING_FACTOR = 20,
     /* The boots A B A B follow each other three times. */
     TURNS_OF_TWO = 3,
     /* Several challenges fit into this time, since some are lost. */
@@ -35,8 +37,14 @@ void symptoms_note_exchange(const struct gossip_node *node, struct peer *peer, b
 
     /* After each welcome we push to a peer again, also if it drops all our boxes. Unlike a peer on
      * a busy line, that one falls silent in between. */
-    if ((is_busy && peer->presence.silent_ms <= symptoms->first_asked_ms) || !is_asking(node, peer))
+    if ((is_busy && peer->presence.silent_ms <= symptoms->first_asked_ms) ||
+        !is_asking(node, peer)) {
         symptoms->first_asked_ms = node->now_ms;
+        symptoms->witness_ms = 0;
+    }
+    if (symptoms->witness_ms == 0 &&
+        peer->presence.heard_ms >= symptoms->first_asked_ms + unanswered_limit_ms(node, peer) / 2)
+        symptoms->witness_ms = node->now_ms;
     symptoms->is_asked = true;
 }
 
@@ -48,18 +56,30 @@ void symptoms_note_answer(const struct gossip_node *node, struct peer *peer, boo
         symptoms_note_process(node, peer, peer->boot_id, &peer->address, peer->asked_ms);
 }
 
-/* On a slow link a dead peer can seem alive for that long too. But nothing is heard of that one. */
+void symptoms_note_box(const struct gossip_node *node, struct peer *peer)
+{
+    peer->rings->symptoms.box_ms = node->now_ms;
+}
+
+/* On a slow link a peer can seem alive throughout an outage. So we must have heard it late in that
+ * time, and it must have had the time to answer an exchange that began after that. */
 uint64_t symptoms_unanswered_ms(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t limit_ms = unanswered_limit_ms(node, peer);
-    uint64_t first_ms;
+    const struct symptoms *symptoms;
 
     if (peer->rings == NULL || !is_asking(node, peer))
         return 0;
-    first_ms = peer->rings->symptoms.first_asked_ms;
-    if (node->now_ms - first_ms < limit_ms || peer->presence.heard_ms < first_ms + limit_ms / 2)
+    symptoms = &peer->rings->symptoms;
+    if (symptoms->witness_ms == 0 ||
+        node->now_ms - symptoms->witness_ms <
+            WITNESS_TRIES * most(peer_patience(peer), node->options.period_ms))
         return 0;
-    return node->now_ms - first_ms;
+    if (node->now_ms - symptoms->box_ms < limit_ms)
+        limit_ms *= TALKING_FACTOR;
+    return node->now_ms - symptoms->first_asked_ms < limit_ms
+               ? 0
+               : node->now_ms - symptoms->first_asked_ms;
 }
 
 static bool is_process(const struct answerer *answerer, uint64_t boot_id)

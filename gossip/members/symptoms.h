@@ -5,7 +5,9 @@
  * UNANSWERED EXCHANGES. A welcome makes a peer alive, but only an exchange moves events. A peer
  * drops our boxes if it takes our boot for an ended one, because a copy of this node has started
  * later. It still answers our hellos, so it seems alive for ever. We time the exchanges that it
- * leaves unanswered, across all the short silences in between.
+ * leaves unanswered, across all the short silences in between. Such a peer sends its boxes to the
+ * copy. If they come here instead, the answers are probably lost on an overloaded line, and the
+ * peer gets much more time.
  *
  * A MEMBER THAT RUNS TWICE. Anybody can replay a hello, so a hello of an ended boot proves nothing.
  * An answer to a fresh nonce does. A restart gives the boots A B, and a machine that returns to a
@@ -27,6 +29,9 @@ void symptoms_note_exchange(const struct gossip_node *node, struct peer *peer, b
 
 /* peer has answered an exchange. is_last: it is the latest one. */
 void symptoms_note_answer(const struct gossip_node *node, struct peer *peer, bool is_last);
+
+/* A new box of peer has come. */
+void symptoms_note_box(const struct gossip_node *node, struct peer *peer);
 
 /* A process of peer has answered, from address, a nonce that we made at asked_ms. */
 void symptoms_note_process(const struct gossip_node *node, struct peer *peer, uint64_t boot_id,

@@ -28,6 +28,8 @@ struct answerer {
 struct symptoms {
     bool is_asked;           /* It has not answered our last exchange. */
     uint64_t first_asked_ms; /* When the first of the unanswered exchanges began. */
+    uint64_t witness_ms;     /* The first of them that began after we heard it again; 0: none. */
+    uint64_t box_ms;         /* When its last box came. */
     struct vain_hellos hellos;
     struct answerer answerers[2]; /* The latest one, and the one before. */
     unsigned turns;               /* How often these two have followed each other. */

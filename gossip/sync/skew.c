@@ -119,14 +119,18 @@ static void suspect_author(struct gossip_node *node, const struct author *author
         want_answer(node, peer);
 }
 
-/* Answers from before a jump of our clock say nothing any more. */
+/* Answers from before a jump of our clock say nothing any more. That includes those on their way,
+ * which may have waited while the machine slept. */
 static void follow_own_clock(struct gossip_node *node)
 {
     if (has_jumped(&node->skew, node->now_ms, node->wall_ms)) {
         survey(node);
-        for (size_t i = 0; i < node->peers.count; i++)
-            if (node->peers.items[i]->rings != NULL)
-                node->peers.items[i]->rings->skew.is_measured = false;
+        for (size_t i = 0; i < node->peers.count; i++) {
+            if (node->peers.items[i]->rings == NULL)
+                continue;
+            node->peers.items[i]->rings->skew.is_measured = false;
+            node->peers.items[i]->rings->skew.since_ms = node->now_ms;
+        }
     }
     node->skew.has_origin = true;
     node->skew.origin_ms = node->wall_ms - node->now_ms;

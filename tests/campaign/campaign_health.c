@@ -36,22 +36,60 @@ static void require_no_double(struct world *world)
                            "n%u says that a member runs twice, and none does", i + 1);
 }
 
-/* What node says of other; -1: nothing. A rogue can claim anything, and a clone speaks for its
+/* What node says of other; false: nothing. A rogue can claim anything, and a clone speaks for its
  * original. */
-static int progress_of(struct world *world, unsigned node, unsigned other)
+static bool ask_health(struct world *world, unsigned node, unsigned other,
+                       struct gossip_health *ret_health)
 {
     struct gossip_member member = {.size = sizeof(member)};
-    struct gossip_health health = {.size = sizeof(health)};
     struct gossip *gossip = world_gossip(world, node);
 
     if (!world_takes_part(world, node) || world->rogue != NULL || world->stats.clones > 0)
-        return -1;
+        return false;
+    *ret_health = (struct gossip_health){.size = sizeof(*ret_health)};
     for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
         if (memcmp(member.key, gossip_identity_key(world_identity(world, other)),
                    GOSSIP_KEY_SIZE) == 0)
-            return gossip_health(gossip, i, &health) == GOSSIP_OK ? (int)health.progress : -1;
+            return gossip_health(gossip, i, ret_health) == GOSSIP_OK;
     }
-    return -1;
+    return false;
+}
+
+/* -1: node says nothing of other. */
+static int progress_of(struct world *world, unsigned node, unsigned other)
+{
+    struct gossip_health health;
+
+    return ask_health(world, node, other, &health) ? (int)health.progress : -1;
+}
+
+/* It may be slow or narrow, but it neither drops nor damages by chance or by size. */
+static bool is_whole(struct world *world, unsigned from, unsigned to)
+{
+    struct virtual_link link = virtual_network_link(world_network(world), from, to);
+
+    return !link.is_cut && link.loss_ppm == 0 && link.burst_ppm == 0 && link.corrupt_ppm == 0 &&
+           link.truncate_ppm == 0 && link.flap_up_ms == 0 && link.size_max == 0;
+}
+
+/* The links have been as they are for calm_ms. Only an alarm for unanswered exchanges has no seq.
+ */
+static void require_no_unanswered(struct world *world, uint64_t calm_ms)
+{
+    unsigned count = world_nodes(world);
+
+    for (unsigned i = 0; i < count * count && calm_ms >= UNANSWERED_LEAST_MS; i++) {
+        unsigned node = i / count;
+        unsigned other = i % count;
+        struct gossip_health health;
+
+        if (world_takes_part(world, node) && is_whole(world, node, other) &&
+            is_whole(world, other, node) && ask_health(world, node, other, &health) &&
+            health.progress == GOSSIP_PROGRESS_STUCK && health.seq == 0 && health.for_ms <= calm_ms)
+            checker_report(world_checker(world), INVARIANT_HEALTH,
+                           "n%u says that n%u answers no exchange, which is only slow or closed",
+                           node + 1, other + 1);
+    }
 }
 
 void health_run(struct world *world, uint64_t ms)
@@ -65,6 +103,7 @@ void health_run(struct world *world, uint64_t ms)
         was_down[i] = world_state(world, i) == WORLD_DOWN;
     world_run(world, ms);
     require_no_double(world);
+    require_no_unanswered(world, ms);
     for (unsigned i = 0; i < count * count && ms >= HOUR_MS && world_is_sound(world); i++) {
         unsigned node = i / count;
         unsigned other = i % count;

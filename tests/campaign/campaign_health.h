@@ -7,7 +7,8 @@
 #include "cmd/sim/world/world.h"
 
 /* Lets time pass. If that is an hour, each node must then call the members unheard that were down
- * or split off all the time. Without a copy, no node may ever say that a member runs twice. */
+ * or split off all the time. Without a copy, no node may ever say that a member runs twice.
+ * Nor may it blame a member for unanswered exchanges, if that is only slow to reach, or down. */
 void health_run(struct world *world, uint64_t ms);
 
 /* The nodes agree and are quiet: none may report trouble with itself or a member that is up. */

@@ -153,6 +153,83 @@ static void closed_shop_and_slow_link_are_not_stuck(struct story *story)
     story_end(story);
 }
 
+/* Looks often, since a false alarm may last only for a round trip. */
+static void run_without_unanswered(struct world *world, uint64_t ms)
+{
+    for (uint64_t end_ms = world_now(world) + ms; world_now(world) < end_ms;) {
+        world_run(world, STORY_SECOND_MS / 10);
+        for (unsigned node = OFFICE; node <= SHOP; node++) {
+            struct gossip_health health = {.size = sizeof(health)};
+            unsigned other = OFFICE + SHOP - node;
+
+            assert_int_equal(
+                gossip_health(world_gossip(world, node), index_of(world, node, other), &health),
+                GOSSIP_OK);
+            if (health.progress == GOSSIP_PROGRESS_STUCK && health.seq == 0)
+                fail_msg("n%u says that n%u has answered no exchange for %u ms", node + 1,
+                         other + 1, (unsigned)health.for_ms);
+            assert_null(symptoms_of(world, node, other).cut_off_at);
+        }
+    }
+}
+
+static void set_line(struct world *world, uint32_t latency_ms, uint32_t loss_ppm)
+{
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = latency_ms, .loss_ppm = loss_ppm});
+}
+
+/* On a slow link a peer seems alive for longer than it may leave exchanges unanswered. */
+static void end_of_an_outage_is_no_alarm(struct story *story)
+{
+    uint32_t latency_ms = 200 * (1 + (uint32_t)story->seed % 6);
+    struct world *world = story_begin(story, 2);
+
+    for (uint64_t seconds = 25; seconds < 90; seconds += 4) {
+        set_line(world, latency_ms, 0);
+        run_without_unanswered(world, STORY_MINUTE_MS);
+        set_line(world, latency_ms, 1000000);
+        if (story->seed / 6 % 2 == 0)
+            assert_true(world_publish(world, SHOP, "x", 1));
+        run_without_unanswered(world, seconds * STORY_SECOND_MS);
+    }
+    story_end(story);
+}
+
+/* The shop writes twice what its line carries, and the queue is short or very long. */
+static void overloaded_line_is_no_copy(struct story *story)
+{
+    static const uint8_t payload[4000];
+    struct world *world = story_begin(story, 2 + (unsigned)story->seed % 2 * 3);
+
+    virtual_network_set_access(
+        world_network(world), SHOP,
+        &(struct virtual_access){.down = 8000,
+                                 .up = 2000,
+                                 .queue_ms = story->seed / 2 % 2 == 0 ? 700 : 20000,
+                                 .latency_ms = 300,
+                                 .loss_ppm = story->seed / 4 % 2 == 0 ? 0 : 50000});
+    for (unsigned i = 0; i < 300; i++) {
+        assert_true(world_publish(world, SHOP, payload, sizeof(payload)));
+        run_without_unanswered(world, STORY_SECOND_MS);
+    }
+    story_end(story);
+}
+
+/* The router forgets the shop's port in each pause, and then gives it another. */
+static void forgetful_nat_is_no_copy(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+
+    world_set_nat(world, SHOP, 2000 + 5000 * (uint32_t)(story->seed % 4));
+    for (unsigned i = 0; i < 8; i++) {
+        assert_true(world_publish(world, i % 2, "x", 1));
+        run_without_unanswered(world, 100 * (uint64_t)STORY_SECOND_MS);
+    }
+    story_end(story);
+}
+
 static void one_way_is_told_from_dead(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -218,6 +295,27 @@ static void two_nodes_cannot_tell_who_is_wrong(struct story *story)
         assert_int_equal(clocks_at(world, node).outvoting + clocks_at(world, node).agreeing, 0);
     }
     story_end(story);
+}
+
+/* A machine sleeps while an answer is on its way, and its monotonic clock stands still. To the
+ * nodes that is a jump of all wall clocks at once. */
+static void answer_from_before_a_sleep_is_no_evidence(struct story *story)
+{
+    for (unsigned tenths = 30; tenths < 50; tenths += 3) {
+        struct world *world = story_begin(story, 2);
+
+        set_line(world, 500, 0);
+        world_run(world, STORY_MINUTE_MS);
+        host_compare_clocks(world_gossip(world, SHOP));
+        assert_true(world_publish(world, SHOP, "x", 1)); /* That lets the node run now. */
+        world_run(world, tenths * STORY_SECOND_MS / 10);
+        world_set_skew(world, OFFICE, STORY_HOUR_MS);
+        world_set_skew(world, SHOP, STORY_HOUR_MS);
+        for (unsigned i = 0; i < 300; i++, world_run(world, STORY_SECOND_MS / 10))
+            assert_int_equal(clocks_at(world, SHOP).differing, 0);
+        assert_int_equal(clocks_at(world, SHOP).agreeing, 1);
+        story_end(story);
+    }
 }
 
 /* Old events, a small difference and a slow link are no wrong clock. */
@@ -294,9 +392,13 @@ static void test_low_disks(void **state)
 STORY_OF_DISKS(copy_out_of_earshot_is_named)
 LONG_STORY(restarts_and_replays_are_no_copy, 4)
 LONG_STORY(closed_shop_and_slow_link_are_not_stuck, 8)
+LONG_STORY(end_of_an_outage_is_no_alarm, 12)
+LONG_STORY(overloaded_line_is_no_copy, 8)
+LONG_STORY(forgetful_nat_is_no_copy, 4)
 LONG_STORY(one_way_is_told_from_dead, 4)
 LONG_STORY(wrong_clock_is_outvoted, 8)
 LONG_STORY(two_nodes_cannot_tell_who_is_wrong, 2)
+LONG_STORY(answer_from_before_a_sleep_is_no_evidence, 1)
 LONG_STORY(right_clocks_are_left_alone, 4)
 LONG_STORY(callers_of_another_cluster_must_persist, 2)
 
@@ -306,9 +408,13 @@ int main(void)
         STORY_TEST(copy_out_of_earshot_is_named),
         STORY_TEST(restarts_and_replays_are_no_copy),
         STORY_TEST(closed_shop_and_slow_link_are_not_stuck),
+        STORY_TEST(end_of_an_outage_is_no_alarm),
+        STORY_TEST(overloaded_line_is_no_copy),
+        STORY_TEST(forgetful_nat_is_no_copy),
         STORY_TEST(one_way_is_told_from_dead),
         STORY_TEST(wrong_clock_is_outvoted),
         STORY_TEST(two_nodes_cannot_tell_who_is_wrong),
+        STORY_TEST(answer_from_before_a_sleep_is_no_evidence),
         STORY_TEST(right_clocks_are_left_alone),
         STORY_TEST(callers_of_another_cluster_must_persist),
         cmocka_unit_test(test_low_disks),
