@@ -1,9 +1,20 @@
 #include "cmd/args/command.h"
 
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "cmd/answers/fields.h"
 #include "cmd/verbs/ask.h"
+
+/* A terminal that a program has made for itself tells no width, and counts as a pipe. */
+static bool is_narrow_terminal(void)
+{
+    enum { WHOLE_TABLE_COLUMNS = 190 };
+    struct winsize size;
+
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 &&
+           size.ws_col < WHOLE_TABLE_COLUMNS;
+}
 
 static enum exit_code run_peers(struct command_line *line)
 {
@@ -16,7 +27,7 @@ static enum exit_code run_peers(struct command_line *line)
     ask_add(&question, "former", line->given & FORMER ? "1" : NULL);
     ask_add(&question, "short", line->given & SHORT ? "1" : NULL);
     /* Scripts rely on all columns, and only keys tell former members apart. */
-    if (question.plain && !(line->given & FORMER) && isatty(STDOUT_FILENO))
+    if (question.plain && !(line->given & FORMER) && is_narrow_terminal())
         ask_add(&question, "narrow", "1");
     return ask(&question, line->directory);
 }
@@ -28,11 +39,10 @@ const struct command command_peers = {
     .group = GROUP_STATE,
     .summary = "show the other nodes",
     .usage = "[--dir D] [--former | --short] [--json]",
-    .text =
-        "Shows each known node: its address, its state, and whether it had the same\n"
-        "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
-        "tells when the oldest of them was written. A terminal gets fewer columns, except with\n"
-        "--former. Needs a running node.\n",
+    .text = "Shows each known node: its address, its state, and whether it had the same\n"
+            "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
+            "tells when the oldest of them was written. A terminal narrower than 190 characters\n"
+            "gets fewer columns, except with --former. Needs a running node.\n",
     .json = "one object a line",
     .fields = peer_fields,
     .options = peers_options,

@@ -140,11 +140,9 @@ class ColourTest(CommandFixture):
         self.assertIn(state, data)
         heading, row = COLOURS.sub(b"", data).splitlines()[:2]  # A warning follows after a while.
         plain = gossip("peers", "--dir", directory).out.splitlines()[0]
-        self.assertEqual(plain.split(), b"NAME KEY ADDRESS STATE STANDING IN STEP HEARD ANSWERED LACKS VERSION".split())
-        self.assertEqual(heading.split(), b"NAME ADDRESS STATE HEARD LACKS VERSION".replace(
-            b"STATE", b"STATE STANDING" if b"forked" in data else b"STATE").split())
-        self.assertLessEqual(len(row), 90 if b"forked" in data else 80)
-        for word in heading.split():
+        self.assertEqual(heading, plain)
+        for word in (b"NAME", b"KEY", b"ADDRESS", b"STATE", b"STANDING", b"IN STEP", b"HEARD",
+                     b"ANSWERED"):
             self.assertIn(BOLD + word + END, data)
             place = heading.index(word)
             self.assertNotEqual(row[place:place + 1], b" ")
