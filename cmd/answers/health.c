@@ -120,9 +120,9 @@ const char *health_explain(const struct subject *subject, size_t index,
     if (health->progress == GOSSIP_PROGRESS_STUCK && health->seq == 0) {
         text_print(ret_text, "it answers greetings, but has answered no exchange for %s",
                    units_write_roughly(health->for_ms).text);
-        return "this node probably runs on a second machine too: stop the copy. The status of "
-               "{name} "
-               "gives both addresses; if it does not, check the firewalls";
+        return "this node probably runs on a second machine too, and {name} talks only to that: "
+               "`gossip status` at {name} then says which to stop; if it does not, check the line "
+               "and the firewalls";
     }
     if (health->progress == GOSSIP_PROGRESS_TOO_OLD && health->seq == 0) {
         text_add(ret_text,

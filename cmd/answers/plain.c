@@ -329,10 +329,11 @@ static void add_strangers(const struct subject *subject, struct text *ret_text)
         text_add(ret_text, "\n");
     }
     if (count > 0)
-        text_add(ret_text,
-                 "its certificate is from before the cluster's key was renewed, or by a removed "
-                 "member; if `gossip key` on "
-                 "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
+        advice_add(subject,
+                   "its certificate is from before the cluster's key was renewed, or by a removed "
+                   "member; if `gossip key` on "
+                   "a machine of yours shows this key, let it in with `gossip admit KEY{dir}`\n",
+                   SIZE_MAX, ret_text);
 }
 
 int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_text)
@@ -653,7 +654,7 @@ static void add_evidence(const struct subject *subject, const struct gossip_star
     if ((start->evidence & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) != 0)
         advice_add(subject,
                    "             if it is a copy of a node that runs elsewhere, stop it and "
-                   "run `gossip recover --new-key{dir}`\n",
+                   "run `gossip recover --new-key --name NAME --cluster KEYFILE{dir}`\n",
                    SIZE_MAX, ret_text);
 }
 

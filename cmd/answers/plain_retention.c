@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain.h"
@@ -158,11 +159,12 @@ static const char *obstacle(enum gossip_kept kept)
     return NULL;
 }
 
+/* For advice_add(). */
 static const char *gap_sentence(enum gossip_gap gap, bool is_limited)
 {
     if (is_limited && (gap == GOSSIP_GAP_WAITING || gap == GOSSIP_GAP_IGNORED))
         return "that peer is limited, so this node ignores its floor: let this node reach a member "
-               "without a limit; if none is left, run `gossip take-floor --force NAME`";
+               "without a limit; if none is left, run `gossip take-floor --force {member}{dir}`";
     switch (gap) {
     case GOSSIP_GAP_NONE:
         break;
@@ -172,7 +174,8 @@ static const char *gap_sentence(enum gossip_gap gap, bool is_limited)
         return "this node is taking its floor, with the values: wait";
     case GOSSIP_GAP_IGNORED:
         return "that peer pruned them too early, so this node ignores its floor: start a node that "
-               "has them, or run `gossip take-floor` if you trust that peer; use the same "
+               "has them, or use `gossip take-floor` if you trust that peer, by running `gossip "
+               "take-floor {member}{dir}`; use the same "
                "--absent-after everywhere";
     case GOSSIP_GAP_FORKED:
         return "a fork below a floor keeps the two apart: choose the side to keep; save the events "
@@ -213,7 +216,8 @@ static void add_floor(const struct subject *subject, struct text *text)
                floor.gap == GOSSIP_GAP_FORKED ? "other events under the same names"
                                               : "pruned events that this node lacks");
     colour_add_label(text, subject->colour, "");
-    text_print(text, "%s\n", gap_sentence(floor.gap, member.writes != NULL));
+    advice_add(subject, gap_sentence(floor.gap, member.writes != NULL), floor.member, text);
+    text_add(text, "\n");
     if (floor.gap != GOSSIP_GAP_TAKING)
         return;
     colour_add_label(text, subject->colour, "transfer");

@@ -38,9 +38,9 @@ struct key_count {
     uint64_t conflicts; /* That have several. */
 };
 
-/* The directory of a running node. */
+/* The directory of a node. */
 struct node_home {
-    const char *path; /* Absolute. */
+    const char *path; /* Absolute if the node runs; else as the user has named it. */
     int descriptor;
 };
 

@@ -30,7 +30,7 @@ static void explain_read_only(const struct subject *subject, struct verdict *ver
     if (strcmp(step, FULL_DISK_REMEDY) == 0)
         step =
             warning_is_store_small(subject)
-                ? "free some space on the node's volume, which other files fill; the node then "
+                ? "free some space: files other than the node's fill its volume; the node then "
                   "goes on by itself"
                 : "free some space on the node's volume, or remove old events with `gossip prune "
                   "--older-than 30d{dir}`; the node then goes on by itself";
@@ -177,7 +177,8 @@ static void explain_problem(const struct subject *subject, struct verdict *verdi
     case PROBLEM_EVICTED:
         if (host_is_removed(subject->gossip)) {
             say(subject, SIZE_MAX, "the cluster has removed this node",
-                "stop it, get an invitation from a member, and give that to `gossip join -{dir}`",
+                "to return, stop this node, run `gossip invite` at a member that may admit others, "
+                "and paste its line into `gossip join -{dir}` here",
                 verdict);
             break;
         }

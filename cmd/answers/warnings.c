@@ -1,5 +1,7 @@
 #include "cmd/answers/warnings.h"
 
+#include <stdio.h>
+
 #include "cmd/answers/advice.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/revocations.h"
@@ -56,26 +58,39 @@ static const char *explain_disk(const struct subject *subject, struct text *caus
                units_write_size(volume.free).text, units_write_size(volume.size).text,
                units_write_size(room.files).text);
     if (warning_is_store_small(subject))
-        return "free some space on the node's volume, which other files fill";
+        return "free some space: files other than the node's fill its volume";
     return room.limit > 0
-               ? "free some space on the node's volume, or restart with a lower --store-max"
-               : "free some space on the node's volume, or restart with --store-max 30%, which "
-                 "prunes old events";
+               ? "free some space or enlarge the volume, or restart with a lower --store-max"
+               : "free some space or enlarge the volume, or restart with --store-max 30%: the node "
+                 "then "
+                 "prunes old events to stay within that share of the volume, and keeps all present "
+                 "values";
+}
+
+/* A clock without a battery is decades behind, which nobody reads from a number of days. */
+static struct units_text write_skew(uint64_t ms)
+{
+    const uint64_t year_ms = UINT64_C(31557600000);
+    struct units_text written = units_write_roughly(ms);
+
+    if (ms >= 2 * year_ms)
+        snprintf(written.text, sizeof(written.text), "%u years",
+                 (unsigned)((ms + year_ms / 2) / year_ms));
+    return written;
 }
 
 static const char *explain_clock(const struct subject *subject, struct text *cause)
 {
     struct host_clocks clocks = host_clocks(subject->gossip);
     bool is_ahead = clocks.ahead_ms > 0;
-    struct units_text far =
-        units_write_roughly((uint64_t)(is_ahead ? clocks.ahead_ms : -clocks.ahead_ms));
+    struct units_text far = write_skew((uint64_t)(is_ahead ? clocks.ahead_ms : -clocks.ahead_ms));
 
     if (clocks.differing == 0)
         return NULL;
     if (clocks.outvoting > 0) {
         text_print(cause, "this machine's clock is wrong: it is %s %s those of %zu peers", far.text,
                    is_ahead ? "behind" : "ahead of", clocks.outvoting);
-        return "set this machine's clock, as by `timedatectl set-ntp true`";
+        return "set this machine's clock, for example with `timedatectl set-ntp true`";
     }
     advice_add(subject,
                clocks.agreeing > 0 ? "the clock of {name} is wrong: it is "
@@ -85,8 +100,9 @@ static const char *explain_clock(const struct subject *subject, struct text *cau
     if (clocks.differing > 1)
         text_print(cause, ", and %zu more differ%s", clocks.differing - 1,
                    clocks.differing == 2 ? "s" : "");
-    return clocks.agreeing > 0 ? "set the clock at {name}, as by `timedatectl set-ntp true`"
-                               : "run `date` here and at {name}, and set the clock that is wrong";
+    return clocks.agreeing > 0
+               ? "set the clock at {name}, for example with `timedatectl set-ntp true`"
+               : "run `date` here and at {name}, and set the clock that is wrong";
 }
 
 static const char *explain_callers(const struct subject *subject, struct text *cause)
@@ -105,8 +121,10 @@ static const char *explain_callers(const struct subject *subject, struct text *c
     if (gossip_peer_count(subject->gossip) > 0)
         return "if they are yours, invite them, and let them join with a new directory; else "
                "ignore them";
-    return "if they are yours, a second `init` has made this node: stop it, and start the node "
-           "that they know from its own directory, or join their cluster with an invitation";
+    return "if they are yours, a second `init` has put this node into a new cluster: stop this "
+           "node, "
+           "and start the earlier one, whose directory is often ~/.local/share/gossip; if that is "
+           "lost, join their cluster with an invitation";
 }
 
 static const char *explain_limit(const struct subject *subject, struct text *cause)
@@ -208,10 +226,16 @@ bool warning_tell_twice(const struct subject *subject, size_t index, struct text
     if (!cut_off)
         return false;
     gossip_address_to_text(cut_off, address);
-    advice_add(subject, "{name} runs twice: at {address}, and at ", index, ret_cause);
-    text_print(ret_cause, "%s, which started earlier and is cut off", address);
-    text_add(ret_step, "stop the machine that is a copy; to keep both, let the copy join anew with "
-                       "an empty directory");
+    advice_add(
+        subject,
+        "{name} runs twice: the process at {address} has started later, and cuts off the one at ",
+        index, ret_cause);
+    text_add(ret_cause, address);
+    advice_add(subject,
+               "stop the copy, which is usually the later one, at {address}; to keep both "
+               "machines, let the copy "
+               "join with an invitation, a new name and an empty directory",
+               index, ret_step);
     return true;
 }
 

@@ -448,6 +448,7 @@ static enum exit_code ask_files(const struct ask *ask, const struct directory *d
     struct api_argument arguments[ASK_ARGUMENTS_MAX + 2] = {
         {"colour", wants_colour(ask) ? "1" : "0", 1}};
     size_t count = 1;
+    struct node_home home = {0};
     struct api *api;
     struct api_response response;
     enum exit_code code;
@@ -457,9 +458,12 @@ static enum exit_code ask_files(const struct ask *ask, const struct directory *d
                                                    strlen(ask->arguments[i].value)};
     if (ask->wants_complete)
         arguments[count++] = (struct api_argument){"complete", "1", 1};
+    if (directory)
+        home = (struct node_home){directory->path, directory->descriptor};
     if (api_create(
             &(struct api_options){.gossip = files->gossip,
                                   .identity = files->identity,
+                                  .home = directory ? &home : NULL,
                                   .has_not_joined = !has_cluster_key && host_is_new(files->gossip)},
             &api) < 0) {
         complain("no memory to open the node's files; free some and try again");

@@ -408,7 +408,7 @@ static enum exit_code get_by_invitation(const struct directory *directory,
     return exit_for(guest_ask(ret_guest, ret_identity));
 }
 
-static enum exit_code tell_node(const struct gossip_identity *identity, bool json)
+static enum exit_code tell_node(const struct gossip_identity *identity, const char *path, bool json)
 {
     struct text text = {0};
 
@@ -420,8 +420,11 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
         text_add_hex(&text, identity->key, 8);
         text_add(&text, "; its old key ");
         text_add_hex(&text, identity->previous[0], 8);
-        text_add(&text, " is evicted\nstart the node and run `gossip wait revocations`: until all "
-                        "members have heard of it, the old key still works there\n" GUEST_SAVE_KEY);
+        text_print(
+            &text,
+            " is evicted\nstart the node and run `gossip wait revocations --dir %s`: until all "
+            "members have heard of it, the old key still works there\n" GUEST_SAVE_KEY,
+            shell_word(path).text);
     }
     return output_print(&text);
 }
@@ -484,7 +487,7 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
     if (code == EXIT_OK && files_open(directory, NULL, &files) == 0)
         files_close(&files);
     if (code == EXIT_OK)
-        code = tell_node(identity, line->json);
+        code = tell_node(identity, line->directory, line->json);
     gossip_identity_destroy(identity);
     return code;
 }

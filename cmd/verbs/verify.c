@@ -156,6 +156,30 @@ static enum exit_code check_files(struct report *report)
 
 /* ---- What the files contain. ---- */
 
+/* Ends a note with a command for the node, and with what that does. Then reports and empties it. */
+static void report_advice(struct report *report, struct text *note, const char *command,
+                          const char *effect)
+{
+    text_print(note, "`gossip %s", command);
+    if (!report->backup)
+        text_print(note, " --dir %s", shell_word(report->directory->path).text);
+    text_print(note, "` %s", effect);
+    if (note->failed)
+        report->code = EXIT_MEMORY;
+    else
+        report_note(report, note->data);
+    text_clear(note);
+}
+
+static void note_copy(struct report *report, const char *sign)
+{
+    struct text note = {0};
+
+    text_add(&note, sign);
+    report_advice(report, &note, "recover --new-key --name NAME --cluster KEYFILE",
+                  "makes it a node of its own");
+}
+
 static void note_fork(struct report *report, const struct names *names, struct gossip *gossip,
                       const struct gossip_proof *proof)
 {
@@ -164,13 +188,9 @@ static void note_fork(struct report *report, const struct names *names, struct g
     subject_add_author(&(struct subject){.gossip = gossip, .names = names}, proof->author, &note);
     text_print(&note,
                ": its author has forked at %" PRIu64 "; what it wrote from %" PRIu64
-               " on does not count (`gossip proof list` tells more)",
+               " on does not count (",
                proof->seq, proof->cut);
-    if (note.failed)
-        report->code = EXIT_MEMORY;
-    else
-        report_note(report, note.data);
-    text_clear(&note);
+    report_advice(report, &note, "proof list", "tells more)");
 }
 
 /* Another author's fork is not a fault of this node. */
@@ -224,9 +244,8 @@ static int note_evidence(struct report *report, const struct files *files)
         report_note(report, "the store is a copy that `gossip backup` or `gossip recover` has "
                             "made: the next start opens a new epoch");
     if ((start.evidence & GOSSIP_EVIDENCE_MOVED) != 0)
-        report_note(report, "the store's file was copied, restored or moved: the next start opens "
-                            "a new epoch; if this is a copy of a node that runs elsewhere, "
-                            "`gossip recover --new-key` makes it a node of its own");
+        note_copy(report, "the store's file was copied, restored or moved: the next start opens "
+                          "a new epoch; if this is a copy of a node that runs elsewhere, ");
     if ((start.evidence & GOSSIP_EVIDENCE_EVENTS) != 0)
         report_note(report, "another node holds more of this one's events: the next start opens a "
                             "new epoch");
@@ -245,9 +264,8 @@ static int note_double(struct report *report, struct gossip_store *store)
     int error = files_has_double(store, &has_double);
 
     if (error == GOSSIP_OK && has_double)
-        report_note(report, "the node has stopped because another process ran with its key, and "
-                            "does so again while that one runs; if this is the copy, `gossip "
-                            "recover --new-key` makes it a node of its own");
+        note_copy(report, "the node has stopped because another process ran with its key, and "
+                          "does so again while that one runs; if this is the copy, ");
     return error;
 }
 

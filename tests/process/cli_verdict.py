@@ -4,12 +4,15 @@
 usage: cli_verdict.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
+import fcntl
 import os
 import re
 import shlex
 import shutil
+import struct
 import subprocess
 import sys
+import termios
 import unittest
 
 from fixture import GOSSIP, NO, NO_NODE, OK, PERMISSION, CommandFixture, gossip, wait_until
@@ -66,6 +69,41 @@ class Verdict(MembersFixture):
         advised, = re.findall(r"`gossip (.*)`", self.head("a")[1])
         self.check(gossip(*shlex.split(advised), cwd="/"), OK)
         wait_until(lambda: self.head("a") == ["health ok"], "all is well")
+
+    def test_peers_fits_a_terminal(self) -> None:
+        self.add("b")
+        self.all_have("ab", [])
+        whole = "NAME KEY ADDRESS STATE STANDING IN STEP HEARD ANSWERED LACKS VERSION"
+        for width, words in (80, "NAME ADDRESS STATE HEARD LACKS VERSION"), (200, whole), (0, whole):
+            master, slave = os.openpty()
+            with open(master, encoding="utf-8") as screen, open(slave, "wb") as terminal:
+                fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("4H", 24, width, 0, 0))
+                subprocess.run([GOSSIP, "peers", "--dir", self.path("a")], stdout=terminal, env={}, check=True)
+                self.assertEqual(screen.readline().split(), words.split())
+                self.assertLessEqual(len(screen.readline().rstrip()), width or 200)
+
+    def advised(self, text: str, verb: str) -> list[str]:
+        """The words of the command that text advises, with its placeholders filled in."""
+        command, = re.findall(rf"`gossip ({verb} [^`]*)`", text)
+        return [{"NAME": "own", "KEYFILE": self.key}.get(word, word) for word in shlex.split(command)]
+
+    def test_the_advice_for_a_copy_works_as_printed(self) -> None:
+        self.down("a")
+        for name in "a copy", "started":
+            shutil.copytree(self.path("a"), self.path(name))
+        self.check(gossip(*self.advised(self.do("a copy", "verify"), "recover"), cwd="/"), OK)
+        self.up("started")
+        command = self.advised(self.do("started", "status"), "recover")
+        self.down("started")
+        self.check(gossip(*command, cwd="/"), OK)
+
+    def test_leave_and_renew_name_the_directory(self) -> None:
+        self.add("b")
+        self.down("b")
+        self.assertEqual(self.advised(self.call("b", "leave").err, "node"), ["node", "--dir", self.path("b")])
+        command = self.advised(self.do("b", "renew", "node", "--cluster", self.key), "wait")
+        self.up("b")
+        self.check(gossip(*command, cwd="/"), OK)
 
     def test_invite_misses_the_key(self) -> None:
         os.unlink(self.key)

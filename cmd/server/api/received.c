@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/json.h"
 #include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
@@ -166,6 +167,20 @@ static void answer_left(const struct subject *subject, const struct api_wait *wa
     answer_received(subject, wait, response);
 }
 
+/* step is for advice_add(). */
+static void refuse_leave(const struct subject *subject, int status, enum exit_code code,
+                         const char *error, const char *step, struct api_response *response)
+{
+    struct text hint = {0};
+
+    advice_add(subject, step, SIZE_MAX, &hint);
+    if (hint.failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else
+        api_answer_error(response, status, code, error, hint.data);
+    text_clear(&hint);
+}
+
 bool api_await_left(const struct subject *subject, struct api_wait *wait,
                     struct api_response *response)
 {
@@ -178,18 +193,21 @@ bool api_await_left(const struct subject *subject, struct api_wait *wait,
 
     wait->dot = host_departure(subject->gossip);
     if (!subject->transport) {
-        api_answer_error(response, 503, EXIT_NO_NODE,
-                         wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
-                                            : "this node has left already, and is not running",
-                         wait->dot.seq == 0
-                             ? "start it with `gossip node`, or run `gossip remove` at another node"
-                             : "if `gossip members` at another node does not show that, start "
-                               "this one and repeat the command");
+        refuse_leave(
+            subject, 503, EXIT_NO_NODE,
+            wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
+                               : "this node has left already, and is not running",
+            wait->dot.seq == 0
+                ? "start it with `gossip node{dir}`, or run `gossip remove` at another node"
+                : "if `gossip members` at another node does not show that, start "
+                  "this one and repeat the command",
+            response);
         return false;
     }
     if (wait->dot.seq == 0) {
-        api_answer_error(response, 409, EXIT_NO, "this node has not left",
-                         "it was not told to, or was still starting then; run `gossip leave` now");
+        refuse_leave(subject, 409, EXIT_NO, "this node has not left",
+                     "it was not told to, or was still starting then; run `gossip leave{dir}` now",
+                     response);
         return false;
     }
     wait->by = 1;

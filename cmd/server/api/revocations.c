@@ -1,4 +1,5 @@
 /* Waits until members have the revocations of this node, and dismisses alarms. */
+#include "cmd/answers/advice.h"
 #include "cmd/answers/revocations.h"
 
 #include <string.h>
@@ -51,7 +52,8 @@ static void answer_revoked(const struct subject *subject, const struct api_wait 
     if (!has_none(subject, members_lacks_revocation)) {
         begin_notice(response);
         revocations_add_lacking(subject, &response->notice);
-        text_add(&response->notice, "; `gossip wait revocations` waits for the end of that");
+        advice_add(subject, "; `gossip wait revocations{dir}` waits for the end of that", SIZE_MAX,
+                   &response->notice);
     }
     api_answer(response, wait->plain);
 }
