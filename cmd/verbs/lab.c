@@ -467,9 +467,10 @@ static bool is_statement(const char *argument)
 static enum exit_code run_line(struct lab *lab, char **arguments, int count)
 {
     char *line = join(arguments, count);
-    char *rest = line + strcspn(line, " \t");
+    char *word = line + strspn(line, " \t");
+    char *rest = word + strcspn(word, " \t");
     /* In quotes or with capitals too, `wait` is no pause here. */
-    bool waits = rest == line + strlen("wait") && strncasecmp(line, "wait", strlen("wait")) == 0;
+    bool waits = rest == word + strlen("wait") && strncasecmp(word, "wait", strlen("wait")) == 0;
     enum exit_code code;
 
     rest += strspn(rest, " \t");

@@ -25,7 +25,14 @@ AGREE = "expect converged within 1m"
 TWINS = [
     (f"load 5/s for 9s;wait 9s;{AGREE}",
      [("wait 9s;", "", EARLY), ("wait 9s", "wait 2s", WRITES), (AGREE, "expect causal", WRITES),
-      (AGREE, "expect latency max <= 1s", WRITES), (AGREE, "expect healthy", WRITES)]),
+      (AGREE, "expect latency max <= 1s", WRITES), (AGREE, "expect healthy", WRITES),
+      (AGREE, "expect events * <= 99", WRITES), (AGREE, "expect not events * >= 99", WRITES)]),
+    # This check first holds when the load is over, but another seed could let it hold earlier.
+    (f"link latency 2s;load 5/s for 3s;wait 3s;{AGREE}", [("wait 3s;", "", EARLY)]),
+    (r'put * "a/\@/b" "1";expect values * "a/n2/b" "1" within 9s',
+     [('"a/n2/b" "1"', f'"{key}" none', WRITES) for key in ("c/n2/b", "a/n2/c", "a/b")]),
+    (f'kill n3;put n1 "a" "1";{AGREE};start n3;expect values * "a" "1" within 1m',
+     [('* "a" "1"', '* "b" none', NODES)]),
     (f"every 1s for 5s publish n1;at +0s expect events n1 <= 1;at 20s {AGREE}", [("at +0s ", "", EARLY)]),
     (f"every 4s for 20s kill any 1 for 2s;publish any 1;wait 20s;{AGREE}", [("wait 20s;", "", EARLY)]),
     (f"publish n1;{AGREE};expect causal", [(f"publish n1;{AGREE}", f"{AGREE};publish n1", WRITES)]),
@@ -63,6 +70,24 @@ class StrictTest(labs.LabTest):
                                if not check["passed"])
                     self.assertEqual(failed["check"], STRICT)
                     self.assertIn(said, " ".join(failed["witness"]))
+
+    def test_an_unchecked_write_is_told_with_its_time(self):
+        verdict = self.verdict(f"nodes 3\nat 5s load 1/s for 9s\nwait 2s\n{AGREE}\n", "sim", "--strict", code=NO)
+        self.assertRegex(" ".join(verdict["checks"][-1]["witness"]), "line 2: .* at 14.000 s .*`wait TIME`")
+
+    def test_shrink_says_why_it_leaves_a_lax_script_whole(self):
+        out = self.lab("run", self.write(LOSSY), "--strict", "--shrink", code=NO)[0]
+        self.assertIn("# Only --strict fails it", out)
+        out = self.lab("run", self.write(LOSSY + "expect events n1 999\n"), "--strict", "--shrink", code=NO)[0]
+        self.assertIn("# The least of it", out)
+
+    def test_wait_by_hand_is_no_pause(self):
+        self.lab("up", "1")
+        try:
+            for words in ["wait", "9s"], ["wait 9s"], [" WAIT 9s"]:
+                self.assertIn("expect converged within 9s", self.lab(*words)[0])
+        finally:
+            self.lab("down")
 
     def test_every_output_shows_the_failure(self):
         name = self.write(LOSSY)
@@ -116,6 +141,14 @@ class StrictTest(labs.LabTest):
         median, = re.findall(r'd="M[\d.]+ ([\d.]+)L[\d.]+ ([\d.]+)h[^"]*" class="median"', self.read("figure.svg"))
         self.assertGreater(float(median[0]), float(median[1]))
         self.assertIn(">never<", self.read("figure.svg"))
+
+    def test_an_end_that_nobody_noticed_is_infinite(self):
+        name = self.write("nodes 3\nat 20s $fault n3\nwait $time\n")
+        for column in "first_detection_ms", "detection_ms":
+            rows = self.rows(name, "--set", "fault=kill,restart", "--set", "time=1s,2m", "--plot", column)
+            self.assertEqual([row[column] == "" for row in rows], [True, False, True, True])
+            self.assertRegex(self.out, r"never +0 +fault=kill.*time=1s \(1 never noticed\)")
+            self.assertEqual(self.out.count("(1 without a value)"), 2, self.out)
 
     def test_the_cost_of_events_leaves_out_the_time_before_them(self):
         row, = self.rows(self.write("nodes 4\nat 9.5s expect datagrams >= 1\n"), "--csv")

@@ -17,6 +17,13 @@ static void tell_progress(void *context, const char *line)
         fprintf(stderr, "\r%-60s", line);
 }
 
+/* Whether no check has failed but that of --strict, which is the last. */
+static bool is_only_lax(const struct run *run)
+{
+    return run->report.script->is_strict && run->report.figures->omissions.is_lax &&
+           outcome_failure(&run->outcome) == &run->outcome.checks[run->outcome.count - 1];
+}
+
 static void shrink(const struct run *run, struct text *ret_text)
 {
     const struct script *whole = run->report.script;
@@ -24,6 +31,11 @@ static void shrink(const struct run *run, struct text *ret_text)
     struct script script;
     unsigned tries;
 
+    if (is_only_lax(run)) {
+        text_print(ret_text, "# Only --strict fails it, for what it lacks, so it stays whole:\n%s",
+                   whole->text);
+        return;
+    }
     if (!script_read(&script, whole->name, whole->text, whole->size, error))
         abort(); /* It was read before. */
     tries = reduce(&script, &run->report, tell_progress, NULL);

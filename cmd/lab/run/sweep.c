@@ -67,7 +67,7 @@ struct sweep_row {
     size_t case_index;
     uint64_t seed;
     bool passed;
-    double values[MEASURES]; /* NAN: the run has none. INFINITY: it never converged. */
+    double values[MEASURES]; /* NAN: the run has none. INFINITY: it never got there. */
 };
 
 int sweep_find_measure(const char *name)
@@ -94,6 +94,8 @@ void sweep_add(struct sweep *sweep, size_t case_index, uint64_t seed, bool passe
     const struct latency *latency = &figures->latencies[LATENCY_ALL];
     struct sweep_row row = {.case_index = case_index, .seed = seed, .passed = passed};
     double never = figures->due > 0 ? (double)INFINITY : (double)NAN;
+    const struct detection *detection = &figures->detection;
+    double unnoticed = detection->is_awaited ? (double)INFINITY : (double)NAN;
 
     row.values[FAILED] = passed ? 0 : 100;
     row.values[CONVERGENCE] = figures->has_converged ? (double)figures->convergence_ms : never;
@@ -109,9 +111,9 @@ void sweep_add(struct sweep *sweep, size_t case_index, uint64_t seed, bool passe
         round(100 * row.values[DATAGRAMS] / known(figures->published > 0, figures->published)) /
         100;
     row.values[ROUNDS] = figures->has_converged ? figures->rounds : never;
-    row.values[FIRST_DETECTION] = known(figures->detection.has_first, figures->detection.first_ms);
-    row.values[DETECTION] = known(figures->detection.has_all, figures->detection.all_ms);
-    row.values[FALSE_ALARMS] = (double)figures->detection.false_alarms;
+    row.values[FIRST_DETECTION] = detection->has_first ? (double)detection->first_ms : unnoticed;
+    row.values[DETECTION] = detection->has_all ? (double)detection->all_ms : unnoticed;
+    row.values[FALSE_ALARMS] = (double)detection->false_alarms;
     row.values[PUSHED] = (double)figures->pushed;
     row.values[PULLED] = (double)figures->pulled;
     row.values[REUSED] = (double)figures->reused;
@@ -238,6 +240,7 @@ static void add_case(const struct sweep *sweep, const struct sweep_row *rows, si
     size_t found = 0;
     size_t failed = 0;
     size_t never = 0;
+    bool is_detection = measure_of(sweep) == FIRST_DETECTION || measure_of(sweep) == DETECTION;
 
     for (size_t i = 0; i < count; i++) {
         failed += !rows[i].passed;
@@ -258,7 +261,7 @@ static void add_case(const struct sweep *sweep, const struct sweep_row *rows, si
     text_print(text, " %7zu   ", failed);
     text_add_escaped(text, name, strlen(name), TEXT_ESCAPE_SCRIPT);
     if (never > 0)
-        text_print(text, " (%zu never converged)", never);
+        text_print(text, " (%zu never %s)", never, is_detection ? "noticed" : "converged");
     if (found < count)
         text_print(text, " (%zu without a value)", count - found);
     text_add(text, "\n");

@@ -121,6 +121,8 @@ struct detection detection_take(const struct journal *journal, const struct scri
         }
     }
     figures = watch->figures;
+    for (unsigned i = 0; i < script->node_count; i++)
+        figures.is_awaited = figures.is_awaited || !node_set_is_empty(watch->nodes[i].unaware);
     wiring_destroy(watch->wiring);
     free(watch);
     return figures;

@@ -35,6 +35,7 @@ struct heal {
 struct detection {
     bool has_first;    /* A node has noticed an end. */
     bool has_all;      /* All running nodes have. */
+    bool is_awaited;   /* When the run ended, a node had yet to notice an end. */
     uint64_t first_ms; /* Of several ends, the longest time. */
     uint64_t all_ms;
     uint64_t false_alarms;

@@ -113,7 +113,7 @@ void omissions_print_of_run(const struct omissions *omissions, bool is_strict,
     if (print(omissions, !is_strict && omissions->is_lax, ret_text) || is_strict)
         return;
     if (omissions->is_lax)
-        text_add(ret_text, "note: --strict fails this, because writes or nodes go unchecked\n");
+        text_add(ret_text, "note: --strict fails this, because the script checks too little\n");
     else if (ret_text->size > start)
         text_add(ret_text,
                  "note: --strict lets this pass, but fails a script that checks too little\n");

@@ -75,7 +75,11 @@ struct ending {
 
 /* What still needs a check. */
 struct owed {
-    bool *writes; /* By the index of their statement. */
+    struct owed_write {
+        bool is_made;
+        bool is_owed;
+        uint64_t last_ms;
+    } * writes; /* By the index of their statement. */
     size_t write_count;
     size_t write_capacity;
     size_t last_writes[SCRIPT_NODES_MAX]; /* That index for each node, plus 1; 0: none. */

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "cmd/base/units.h"
+#include "cmd/sim/script/script_check.h"
 
 enum { LINES_MAX = 8 }; /* Of unchecked writes in the witness. */
 
@@ -23,35 +25,63 @@ void play_owe_write(struct play *play, const struct statement *statement, unsign
     size_t index = (size_t)(statement - play->script->statements);
 
     while (owed->write_count <= index)
-        *ROOM_ADD(owed->writes, owed->write_count, owed->write_capacity) = false;
-    owed->writes[index] = true;
+        *ROOM_ADD(owed->writes, owed->write_count, owed->write_capacity) = (struct owed_write){0};
+    owed->writes[index] = (struct owed_write){
+        .is_made = true, .is_owed = true, .last_ms = play->stage->ops->now_ms(play->stage)};
     owed->last_writes[node] = index + 1;
+}
+
+/* Whether the statement can write this key. Anything may stand from its first mark to its last. */
+static bool can_write(const struct statement *write, const char *key)
+{
+    const struct script_marks *marks = &write->key_marks;
+    size_t length = strlen(key);
+    const char *tail;
+
+    if (!write->key || marks->count == 0)
+        return write->key && strcmp(write->key, key) == 0;
+    tail = write->key + marks->items[marks->count - 1].at;
+    return length > strlen(write->key) && strncmp(write->key, key, marks->items[0].at) == 0 &&
+           strcmp(key + length - strlen(tail), tail) == 0;
+}
+
+/* Whether the check can fail because some write is missing, also one of the user's own program. */
+static bool needs_writes(const struct statement *check)
+{
+    if (check->expectation == EXPECT_VALUES)
+        return (check->value_count > 0) != check->is_negated;
+    /* Fewer events only make it easier to stay below a limit. */
+    return statement_has(check, TRAIT_OF_WRITES) &&
+           check->comparison != (check->is_negated ? COMPARE_AT_LEAST : COMPARE_AT_MOST);
 }
 
 static bool is_about(const struct statement *check, const struct statement *write)
 {
-    if (check->expectation != EXPECT_VALUES)
-        return statement_has(check, TRAIT_OF_WRITES);
-    return write->key && (write->key_marks.count > 0 || strcmp(write->key, check->key) == 0);
+    return check->expectation == EXPECT_VALUES ? can_write(write, check->key) : needs_writes(check);
 }
 
-static void settle_writes(struct play *play, const struct statement *check)
+/* Returns whether the check is about any write so far. */
+static bool settle_writes(struct play *play, const struct statement *check)
 {
     struct owed *owed = &play->owed;
+    bool is_about_any = false;
 
-    for (size_t i = 0; i < owed->write_count; i++)
-        owed->writes[i] = owed->writes[i] && !is_about(check, &play->script->statements[i]);
+    for (size_t i = 0; i < owed->write_count; i++) {
+        if (!owed->writes[i].is_made || !is_about(check, &play->script->statements[i]))
+            continue;
+        owed->writes[i].is_owed = false;
+        is_about_any = true;
+    }
     /* A check with a time does not wait for a slow write, and so may have come before it. */
     for (unsigned i = 0; i < play->script->node_count; i++)
         if (owed->last_writes[i] > 0 && runs(play, i) &&
             play->stage->ops->waiting(play->stage, node_set_of(i), true) > 0)
-            owed->writes[owed->last_writes[i] - 1] = true;
+            owed->writes[owed->last_writes[i] - 1].is_owed = true;
+    return is_about_any;
 }
 
-static void settle_nodes(struct play *play, const struct statement *check)
+static void settle_nodes(struct play *play, const struct statement *check, bool is_of_writes)
 {
-    bool is_of_writes = statement_has(check, TRAIT_OF_WRITES);
-
     for (unsigned i = 0; i < play->script->node_count; i++) {
         struct owed_node *owed = &play->owed.nodes[i];
         bool is_judged = runs(play, i) || node_set_has(&play->asked.covered, i);
@@ -69,8 +99,9 @@ static void settle_nodes(struct play *play, const struct statement *check)
 
 void play_settle_owed(struct play *play, const struct statement *check)
 {
-    settle_writes(play, check);
-    settle_nodes(play, check);
+    bool is_of_writes = settle_writes(play, check) || needs_writes(check);
+
+    settle_nodes(play, check, is_of_writes);
 }
 
 static void tell_writes(const struct play *play, struct text *witness)
@@ -78,16 +109,18 @@ static void tell_writes(const struct play *play, struct text *witness)
     size_t count = 0;
 
     for (size_t i = 0; i < play->owed.write_count; i++) {
-        if (!play->owed.writes[i] || count++ >= LINES_MAX)
+        if (!play->owed.writes[i].is_owed || count++ >= LINES_MAX)
             continue;
-        text_print(witness, "line %u: no check of its writes comes after the last of them\n",
-                   play->script->statements[i].line);
+        text_print(witness, "line %u: no check of its writes comes after the last of them, at %s\n",
+                   play->script->statements[i].line,
+                   units_write_exactly(play->owed.writes[i].last_ms).text);
     }
     if (count > LINES_MAX)
         text_print(witness, "and %zu more\n", count - LINES_MAX);
     if (count > 0)
-        text_add(witness, "  add `expect converged within 1m` or `expect no-loss within 1m`, at a "
-                          "time when they are over\n");
+        text_add(witness,
+                 "  add `expect converged within 1m` after that time; `wait TIME` before a "
+                 "check makes it later\n");
 }
 
 static void tell_nodes(const struct play *play, struct text *witness)
@@ -116,7 +149,13 @@ static void tell_nodes(const struct play *play, struct text *witness)
 
 void play_tell_owed(const struct play *play, struct text *ret_witness)
 {
-    omissions_print_strict(&play->stage->journal->omissions, ret_witness);
+    struct omissions omissions = play->stage->journal->omissions;
+    unsigned early = script_find_early_check(play->script);
+
+    /* The run counts no early check whose `within` has outlasted the load. That is the luck of a
+     * seed, and `lab check` has said that the script fails. */
+    omissions_add(&omissions, OMISSION_EARLY_CHECK, early > 0, early);
+    omissions_print_strict(&omissions, ret_witness);
     tell_writes(play, ret_witness);
     tell_nodes(play, ret_witness);
 }
