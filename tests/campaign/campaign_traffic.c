@@ -115,6 +115,13 @@ void traffic_require_idle(struct campaign *campaign)
     /* Each node also asks at least one peer every 33 s. */
     uint64_t needed = nodes > 1 ? nodes * (IDLE_MS / 33000) * 2 : 0;
 
+    /* With a fixed period, each node also begins a round in every period. */
+    if ((world->options.without & WITHOUT_SLOWDOWN) != 0 && nodes > 1) {
+        uint64_t rounds = nodes * (IDLE_MS / world->options.period_ms);
+
+        allowed += rounds * world->options.fanout * 2;
+        needed = rounds * 2 * 9 / 10;
+    }
     /* With a limit of absence of seconds, both sides of an exchange can ask for a receipt. Each
      * node also asks for reports four times within that limit, and gets an answer. */
     if (campaign->plan->options.absent_ms > 0)

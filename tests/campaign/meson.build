@@ -41,6 +41,8 @@ programs = {
 
 scripts = {'known_failures': {'args': [simulate], 'timeout': 300, 'sanitized': false}}
 
+test('fixed_period', simulate, suite: 'campaign', timeout: 300, args: ['--fixed-period', '6', '12'])
+
 # Campaigns reach the deepest calls of a node, such as those for forks, evictions and floors.
 if not is_sanitized
   test('small_stack', find_program('sh'), suite: 'campaign', timeout: 300, args: ['-c',

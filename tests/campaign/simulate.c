@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/node.h"
 #include "tests/campaign/campaign.h"
 #include "tests/campaign/shrink.h"
 #include "tests/campaign/spreading.h"
@@ -45,6 +46,7 @@ static const char usage[] =
     "  --access         plain, --retention and --joint by turns, with access links and writers "
     "that\n"
     "                   fill them\n"
+    "  --fixed-period   idle nodes do not slow down; not with --joint or --access\n"
     "  --budget N       fail after N steps or N datagrams; a low one makes --shrink of a flood "
     "fast\n"
     "These repeat what --shrink has printed:\n"
@@ -73,6 +75,7 @@ struct arguments {
     bool joint;
     bool limited;
     bool access;
+    bool fixed_period;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -290,7 +293,7 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
                                        .copies = !is_honest,
                                        .flips = !is_honest,
                                        .evicts = true,
-                                       .nights = true,
+                                       .nights = !arguments->fixed_period,
                                        .ages = true,
                                        .wrongs = !is_honest,
                                        .retention =
@@ -313,6 +316,8 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
         plan_restorable(plan, seed);
     else if (arguments->remove)
         plan_remove(plan);
+    if (arguments->fixed_period)
+        plan->options.without |= WITHOUT_SLOWDOWN;
     if (arguments->crypto != NULL)
         plan->options.crypto =
             strcmp(arguments->crypto, "sodium") == 0 ? WORLD_SODIUM : WORLD_STANDIN;
@@ -385,6 +390,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--joint", &arguments->joint},
         {"--limited", &arguments->limited},
         {"--access", &arguments->access},
+        {"--fixed-period", &arguments->fixed_period},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -461,6 +467,8 @@ static int parse(int argc, char **argv, struct arguments *arguments)
     if (arguments->access && (arguments->joint || arguments->retention || arguments->small_disks ||
                               arguments->layouts || arguments->restorable || arguments->no_values))
         return refuse("--access draws its own features", "give no other kind");
+    if (arguments->fixed_period && (arguments->joint || arguments->access))
+        return refuse("--fixed-period is for bare nodes", "give it without --joint and --access");
     if (arguments->limited && !arguments->joint)
         return refuse("--limited changes a joint plan", "add --joint");
     return seeds > 0 ? EXIT_OK : refuse("there is no seed", "give one, or a range");
@@ -512,7 +520,8 @@ int main(int argc, char **argv)
 
     if (arguments.budget > 0)
         snprintf(budget, sizeof(budget), " --budget %" PRIu64, arguments.budget);
-    snprintf(program, sizeof(program), "%s%s%s%s%s%s%s", argv[0], budget,
+    snprintf(program, sizeof(program), "%s%s%s%s%s%s%s%s", argv[0], budget,
+             arguments.fixed_period ? " --fixed-period" : "",
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
              arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "",
              arguments.limited  ? " --joint --limited"
