@@ -1,6 +1,10 @@
 /*
  * Directories: one call makes the directory of a node, as `gossip init` does, and one starts it.
  *
+ * A program gets a cluster key from gossip_cluster_create(), or founds a cluster. It then calls
+ * gossip_directory_init(), gossip_directory_open() and gossip_directory_node(), works with that
+ * node, and ends with gossip_directory_close().
+ *
  * The start reads the key, opens the store and a UDP transport, and creates the gossip. For another
  * store or transport, call gossip_create() yourself. The rules of gossip.h about memory and threads
  * hold here too.
@@ -20,7 +24,7 @@ struct gossip_new_node {
     size_t size; /* sizeof(struct gossip_new_node) */
     const char *name;
     bool founds;                          /* Makes a new cluster, and writes cluster.key. */
-    const struct gossip_cluster *cluster; /* Admits the node with this key. */
+    const struct gossip_cluster *cluster; /* Admits the node with this key; lent for the call. */
     const char *invitation;               /* The line that `gossip invite` has printed. */
     unsigned rights;                      /* Of enum gossip_right. An invitation brings its own. */
     uint32_t timeout_ms;                  /* For the inviter's answer; default 10000. */
@@ -82,7 +86,8 @@ const struct gossip_identity *gossip_directory_identity(const struct gossip_dire
 /* Its store, for explain() and backups; lent until the close. */
 struct gossip_store *gossip_directory_store(const struct gossip_directory *directory);
 
-/* Its transport, for address() and stats(); lent until the close. NULL without a network. */
+/* Its transport; lent until the close. NULL without a network. If the node listens on port 0,
+ * transport->ops->address() tells which port it has got (transport.h). */
 struct gossip_transport *gossip_directory_transport(const struct gossip_directory *directory);
 
 #ifdef __cplusplus

@@ -30,7 +30,7 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
  * Shows the next event, lent until the next gossip_reader_next(). Returns 1, or 0 if there is none
  * yet. PRUNED: events that you have not read are gone. It comes at each call, and after each
  * restart from your cursor, until gossip_reader_accept_loss(). IO, DAMAGED, NOMEM; then the next
- * call tries the same event again.
+ * call tries the same event again. To keep the event's clock for longer, use gossip_vclock_copy().
  *
  * A fork can cause PRUNED too. A put that the fork has cut off, and that a later write has
  * replaced, is written again without its key, and no reader shows that copy. The error comes once

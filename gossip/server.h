@@ -19,8 +19,7 @@ extern "C" {
  * Like gossip_directory_init(), and it also takes an invitation, as `gossip join` does. Returns 1;
  * or 0 if a node is there already, whatever node says. So a service calls it at each start. It
  * blocks while it asks the inviter. If that answer is lost, the next call asks for the same key.
- * Started without
- * --join, the node joins its inviter.
+ * Started without --join, the node joins its inviter.
  *
  * On failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, and what to
  * do next. INVALID, EXISTS (parts of a node are there; the inviter cannot admit this one),
