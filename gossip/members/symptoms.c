@@ -31,6 +31,12 @@ static bool is_asking(const struct gossip_node *node, const struct peer *peer)
            node->now_ms - peer->asked_ms < unanswered_limit_ms(node, peer) / 3;
 }
 
+static bool is_heard_late(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->presence.heard_ms >=
+           peer->rings->symptoms.first_asked_ms + unanswered_limit_ms(node, peer) / 2;
+}
+
 void symptoms_note_exchange(const struct gossip_node *node, struct peer *peer, bool is_busy)
 {
     struct symptoms *symptoms = &peer->rings->symptoms;
@@ -42,8 +48,9 @@ void symptoms_note_exchange(const struct gossip_node *node, struct peer *peer, b
         symptoms->first_asked_ms = node->now_ms;
         symptoms->witness_ms = 0;
     }
+    /* We ask only alive peers. So one that fell silent meanwhile has answered a hello since. */
     if (symptoms->witness_ms == 0 &&
-        peer->presence.heard_ms >= symptoms->first_asked_ms + unanswered_limit_ms(node, peer) / 2)
+        (peer->presence.silent_ms > symptoms->first_asked_ms || is_heard_late(node, peer)))
         symptoms->witness_ms = node->now_ms;
     symptoms->is_asked = true;
 }
@@ -62,7 +69,7 @@ void symptoms_note_box(const struct gossip_node *node, struct peer *peer)
 }
 
 /* On a slow link a peer can seem alive throughout an outage. So we must have heard it late in that
- * time, and it must have had the time to answer an exchange that began after that. */
+ * time, and it must have had the time to answer an exchange that began after a sign of life. */
 uint64_t symptoms_unanswered_ms(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t limit_ms = unanswered_limit_ms(node, peer);
@@ -71,7 +78,7 @@ uint64_t symptoms_unanswered_ms(const struct gossip_node *node, const struct pee
     if (peer->rings == NULL || !is_asking(node, peer))
         return 0;
     symptoms = &peer->rings->symptoms;
-    if (symptoms->witness_ms == 0 ||
+    if (symptoms->witness_ms == 0 || !is_heard_late(node, peer) ||
         node->now_ms - symptoms->witness_ms <
             WITNESS_TRIES * most(peer_patience(peer), node->options.period_ms))
         return 0;
