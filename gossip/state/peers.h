@@ -211,6 +211,7 @@ struct forward_peer {
     enum forward_fitness fitness;
     unsigned offers;      /* Our questions about its fitness that it has not answered. */
     uint64_t said_ms;     /* When it last told its fitness, or we asked. */
+    uint64_t told_ms;     /* When we last told it ours, unasked. */
     uint64_t failed_ms;   /* When it last failed as our forwarder or monitor; 0: never. */
     uint64_t until_ms;    /* Until when we pass its events on. */
     uint64_t withheld;    /* The first own event that we last did not serve to it, */

@@ -29,6 +29,7 @@ enum {
     OFFERS_MAX = 4,
     OFFERS_PAUSE_MS = 30000,
     SEEK_PAUSE_MS = 200,
+    TELLING_PERIODS = 10, /* Between two answers that a peer has not asked for. */
     /* What a peer has said of its line, and a failure as forwarder, count for so long. */
     REMEMBERED_MS = 600000,
     /* After so many failures in a row, the writer pushes directly for a pause that doubles. */
@@ -564,6 +565,24 @@ bool forward_is_asked(const struct gossip_node *node, const struct peer *writer,
     return writer->spread.forward.until_ms > node->now_ms &&
            memcmp(writer->certificate.key, node->authors.items[author]->stored.key,
                   GOSSIP_KEY_SIZE) == 0;
+}
+
+int forward_tell_fitness(struct gossip_node *node, struct peer *peer)
+{
+    struct forward_peer *forward = &peer->spread.forward;
+
+    if (!peer_can(peer, CAN_FORWARD) ||
+        node->now_ms - forward->told_ms < node_periods(node, TELLING_PERIODS))
+        return GOSSIP_OK;
+    forward->told_ms = node->now_ms;
+    return say(node, peer->number, FORWARD_ANSWER + FORWARD_OFFER, (uint8_t[GOSSIP_ID_SIZE]){0}, 0);
+}
+
+bool forward_has_said_narrow(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct forward_peer *forward = &peer->spread.forward;
+
+    return forward->fitness > FITNESS_WIDE && node->now_ms - forward->said_ms < REMEMBERED_MS;
 }
 
 bool forward_take_request(struct gossip_node *node, uint32_t *ret_author, uint64_t *ret_first)

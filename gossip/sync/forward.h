@@ -64,6 +64,13 @@ bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t aut
 /* Whether writer has asked us to pass this author's events on. */
 bool forward_is_asked(const struct gossip_node *node, const struct peer *writer, uint32_t author);
 
+/* Tells a peer from which we hold events back that our line is dear. Otherwise it would soon take
+ * our events for an empty promise, and call itself ready without them. NOMEM. */
+int forward_tell_fitness(struct gossip_node *node, struct peer *peer);
+
+/* Whether peer has lately said that it cannot send much. */
+bool forward_has_said_narrow(const struct gossip_node *node, const struct peer *peer);
+
 /* Takes a request to pass on events that we had before it came: those of *ret_author from
  * *ret_first on. Returns false if there is none. */
 bool forward_take_request(struct gossip_node *node, uint32_t *ret_author, uint64_t *ret_first);

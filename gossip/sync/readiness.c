@@ -10,6 +10,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/catch_up.h"
+#include "gossip/sync/forward.h"
 
 enum { EARLY_MS = 3000, PATIENCE_MS = 60000 };
 
@@ -156,10 +157,13 @@ static bool is_answering(const struct gossip_node *node, const struct peer *peer
 }
 
 /* Whether a bad link may explain why peer's events do not come. If exchanges with it get lost,
- * pulls may too, so we allow five minutes without progress. */
+ * pulls may too, and a narrow line serves other peers first. So we allow five minutes without
+ * progress. */
 static bool may_be_unlucky(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->answers + peer_has_open_exchange(peer) < peer->exchanges &&
+    bool is_lossy = peer->answers + peer_has_open_exchange(peer) < peer->exchanges;
+
+    return (is_lossy || forward_has_said_narrow(node, peer)) &&
            node->now_ms - peer->holdings.ours.moved_ms < 5 * (uint64_t)PATIENCE_MS;
 }
 

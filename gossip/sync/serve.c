@@ -586,6 +586,8 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
         want_only_own(node, peer, &copy);
     if (*ret_error >= 0)
         *ret_error = serve_window(node, peer->flow, &copy);
+    if (*ret_error >= 0 && copy.want_count < pull->want_count)
+        *ret_error = forward_tell_fitness(node, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
