@@ -164,9 +164,9 @@ struct spread_gathered {
     uint64_t next_ms; /* When the next push is due. */
 };
 
-/* What a full line sends less often: requests for receipts, lists of authors in digests, and hellos
- * to addresses that others have named. */
-enum routine { ROUTINE_RECEIPTS, ROUTINE_LISTS, ROUTINE_HELLOS, ROUTINES };
+/* What a full line sends less often: the exchanges of each period, requests for receipts, lists of
+ * authors in digests, and hellos to addresses that others have named. */
+enum routine { ROUTINE_EXCHANGES, ROUTINE_RECEIPTS, ROUTINE_LISTS, ROUTINE_HELLOS, ROUTINES };
 
 /* What the node knows of its own line: uplink.c. */
 struct uplink {

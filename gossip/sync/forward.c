@@ -29,7 +29,7 @@ enum {
     OFFERS_MAX = 4,
     OFFERS_PAUSE_MS = 30000,
     SEEK_PAUSE_MS = 200,
-    TELLING_PERIODS = 10, /* Between two answers that a peer has not asked for. */
+    TELLING_PAUSE_MS = 10000, /* Between two answers that a peer has not asked for. */
     /* What a peer has said of its line, and a failure as forwarder, count for so long. */
     REMEMBERED_MS = 600000,
     /* After so many failures in a row, the writer pushes directly for a pause that doubles. */
@@ -571,8 +571,7 @@ int forward_tell_fitness(struct gossip_node *node, struct peer *peer)
 {
     struct forward_peer *forward = &peer->spread.forward;
 
-    if (!peer_can(peer, CAN_FORWARD) ||
-        node->now_ms - forward->told_ms < node_periods(node, TELLING_PERIODS))
+    if (!peer_can(peer, CAN_FORWARD) || node->now_ms - forward->told_ms < TELLING_PAUSE_MS)
         return GOSSIP_OK;
     forward->told_ms = node->now_ms;
     return say(node, peer->number, FORWARD_ANSWER + FORWARD_OFFER, (uint8_t[GOSSIP_ID_SIZE]){0}, 0);

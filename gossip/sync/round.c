@@ -10,6 +10,7 @@
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
+#include "gossip/sync/uplink.h"
 
 enum {
     /* When a node dies, the node that watches it notices after about this time, and all others some
@@ -21,6 +22,7 @@ enum {
     STUCK_PAUSE_PERIODS = 15,
     /* A first exchange waits at most so long for a crowd to meet. */
     CROWD_PERIODS = 10,
+    OPENING_BYTES = 250, /* About the datagram that begins an exchange. */
 };
 
 /* Finds the peer that this node watches: the next alive one in the order of keys, and after the
@@ -160,7 +162,7 @@ static int begin_period(struct gossip_node *node)
         uint32_t peer = choose(node);
         int error;
 
-        if (peer == NO_PEER)
+        if (peer == NO_PEER || !uplink_take_routine(node, ROUTINE_EXCHANGES, OPENING_BYTES))
             break;
         if (peer_least_pause(node->peers.items[peer]) > 0)
             node->turns.slow_ms = node->now_ms + peer_least_pause(node->peers.items[peer]);
