@@ -10,8 +10,8 @@
 #include "cmd/base/child.h"
 #include "cmd/base/input.h"
 #include "gossip/format/identity.h"
+#include "gossip/format/opening.h"
 #include "gossip/retention.h"
-#include "gossip/state/state.h"
 #include "store/sqlite/sqlite.h"
 
 enum exit_code files_open(const struct directory *directory, struct complaint *ret_locked,

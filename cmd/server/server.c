@@ -26,7 +26,6 @@
 #include "gossip/format/datagram.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
-#include "gossip/library/lifecycle.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 
@@ -858,7 +857,7 @@ int server_end(struct gossip_server *server)
     else if (error < 0)
         log_failure(server, error, "look at the disk and the memory, and start the node again");
     /* A client that keeps its connection open must not delay the goodbyes. */
-    lifecycle_send_rest(server->gossip);
+    host_send_rest(server->gossip);
     drain(server);
     log_begin(server->log, MESSAGE_STOPPED);
     log_add_number(server->log, FIELD_CODE, (uint64_t)exit_for(error));

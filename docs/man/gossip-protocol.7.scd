@@ -18,7 +18,7 @@ A node delivers an event when it has everything that the event's author had seen
 
 ## Datagrams
 
-Everything is UDP, at most 1,200 bytes a datagram, from the port on which the node listens. There is no TCP and no broadcast. Firewalls must let UDP through in both directions. A node behind NAT must contact others first (--join). A cluster has a public key; each node has a certificate that the cluster's key, or a node with the right to admit, has signed.
+Everything is UDP, at most 1,200 bytes a datagram, from the port on which the node listens. There is no TCP, and only --lan sends to more than one address at once. Firewalls must let UDP through in both directions. A node behind NAT must contact others first (--join). A cluster has a public key; each node has a certificate that the cluster's key, or a node with the right to admit, has signed.
 
 *hello*, *welcome*
 	Say who speaks, signed. A welcome repeats the hello's random number, which proves the address. Nodes send nothing larger than they received to an address that is not proven.

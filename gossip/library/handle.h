@@ -62,7 +62,7 @@ struct gossip {
     /* disk/room.h explains these. */
     bool read_only;
     bool is_start_unsaved; /* This start had no room to be saved: nothing is sent. */
-    bool has_sent_rest;    /* See lifecycle_send_rest(). */
+    bool has_sent_rest;    /* See host_send_rest(). */
     bool is_batch_urgent;  /* The batch removes or admits a member, so it may use the reserve. */
     bool is_told_full;     /* The last notice about the disk says that it is full. */
     uint64_t rebuild_ms;   /* A stale node has found no descriptor: it tries again then. */

@@ -8,6 +8,7 @@
 #include "gossip/library/disk/read_only.h"
 #include "gossip/library/disk/rebuild.h"
 #include "gossip/library/disk/retention.h"
+#include "gossip/library/host.h"
 #include "gossip/library/poison.h"
 #include "gossip/library/reads/consumer.h"
 #include "gossip/library/reads/reader.h"
@@ -146,7 +147,7 @@ int lifecycle_create(const struct gossip_options *given, size_t index_every, siz
     return GOSSIP_OK;
 }
 
-void lifecycle_send_rest(struct gossip *gossip)
+void host_send_rest(struct gossip *gossip)
 {
     struct gossip_transport *transport = gossip->options.transport;
     struct gossip_effects effects;
@@ -175,7 +176,7 @@ void gossip_destroy(struct gossip *gossip)
 {
     if (gossip == NULL)
         return;
-    lifecycle_send_rest(gossip);
+    host_send_rest(gossip);
     floor_export_end(gossip);
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
     note_clean_stop(gossip);

@@ -12,9 +12,4 @@
 int lifecycle_create(const struct gossip_options *options, size_t index_every, size_t pack_least,
                      struct gossip **ret_gossip);
 
-/* Sends the own events that wait for others to go with them, and the goodbyes. If this fails, peers
- * notice the silence, and ask for the events after the next start. gossip_destroy() does this,
- * unless a host that will run the node no more has done so before. */
-void lifecycle_send_rest(struct gossip *gossip);
-
 #endif
