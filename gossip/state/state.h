@@ -173,14 +173,15 @@ struct uplink {
     struct second {
         uint64_t begun_ms;
         uint64_t bytes;
-        uint64_t before; /* The bytes of the second before. */
-    } acked, written;    /* In the present second: by all peers, and new events for them. */
-    uint64_t demand;     /* The bytes of the new events of about the last two seconds. */
-    uint64_t written_ms; /* When there last were any. */
-    uint64_t capacity;   /* The most bytes that were acked in one second lately. */
-    uint64_t busy_ms;    /* When half of that was last acked in a second. */
-    uint64_t judged_ms;  /* When we last looked at the flows. */
-    bool is_full;        /* Most of them were congested then. */
+        uint64_t before;       /* The bytes of the second before. */
+    } acked, written;          /* In the present second: by all peers, and new events for them. */
+    uint64_t demand;           /* The bytes of the new events of about the last two seconds. */
+    uint64_t written_ms;       /* When there last were any. */
+    uint64_t capacity;         /* The most bytes that were acked in one second lately. */
+    uint64_t busy_ms;          /* When half of that was last acked in a second. */
+    uint64_t judged_ms;        /* When we last looked at the flows. */
+    bool is_full;              /* Most of them were congested then. */
+    bool is_needed_by_answers; /* No new events have filled the line since it became narrow. */
     bool is_narrow;
     uint64_t found_ms;             /* When it last became so. */
     uint64_t needed_ms;            /* When direct pushes last would not have fitted; 0: never. */

@@ -14,6 +14,7 @@ enum {
     /* What a push adds to its events: a box, the head of a run, a hash and a seal. */
     PUSH_OVERHEAD = 280,
     CALM_MS = 30000,
+    ANSWERS_CALM_MS = 10000,
     DEMAND_MS = 2000,
     FRAMED_PERCENT = 120, /* Events in full datagrams, by their own bytes. */
     ACK_LATE_MS = 1000,   /* An ack that takes so much longer than an exchange is overdue. */
@@ -116,6 +117,15 @@ static bool is_full(const struct gossip_node *node, struct census census)
     return 2 * census.congested > census.alive;
 }
 
+/* A line that was full only of answers counts as narrow for a shorter time. While a crowd starts,
+ * busy peers can cause that on any line. */
+static uint64_t calm_ms(const struct gossip_node *node)
+{
+    const struct uplink *uplink = &node->uplink;
+
+    return uplink->is_needed_by_answers ? ANSWERS_CALM_MS : CALM_MS;
+}
+
 /* Flows count if they were congested within the last span_ms. */
 static void judge(struct gossip_node *node, uint64_t span_ms)
 {
@@ -128,21 +138,27 @@ static void judge(struct gossip_node *node, uint64_t span_ms)
     uplink->judged_ms = now_ms;
     census = count_peers(node, now_ms - least(now_ms, span_ms));
     uplink->is_full = is_full(node, census);
+    /* After a quiet time, the first events must not prolong an old verdict. */
+    if (now_ms - uplink->needed_ms >= calm_ms(node))
+        uplink->is_narrow = false;
     if (!uplink->is_narrow && uplink->is_full && uplink->capacity < WIDE_RATE) {
         uplink->trials = uplink_was_narrow(node) ? uplink->trials + 1 : 0;
         uplink->trial_ms = now_ms + (TRIAL_FIRST_MS << least(uplink->trials, TRIAL_DOUBLINGS));
         uplink->is_narrow = true;
         uplink->found_ms = uplink->needed_ms = now_ms;
+        uplink->is_needed_by_answers = uplink->written_ms != now_ms;
     }
     if (!uplink->is_narrow)
         return;
     if (now_ms - uplink->written_ms < SECOND_MS &&
-        2 * uplink->written.bytes * census.alive > uplink->capacity)
+        2 * uplink->written.bytes * census.alive > uplink->capacity) {
         uplink->needed_ms = now_ms;
+        uplink->is_needed_by_answers = false;
+    }
     /* If even the few flows of a narrow line meet a queue, a trial would only jam it. */
     if (census.congested > 0)
         uplink->trial_ms = most(uplink->trial_ms, now_ms + TRIAL_FIRST_MS / 2);
-    uplink->is_narrow = now_ms - uplink->needed_ms < CALM_MS && now_ms < uplink->trial_ms;
+    uplink->is_narrow = now_ms < uplink->trial_ms;
 }
 
 void uplink_judge(struct gossip_node *node)
