@@ -55,6 +55,7 @@ class Verdict(MembersFixture):
             wait_until(lambda: self.head("a", verb) == expected, verb + " says so")
             self.assertEqual(self.lines("a", verb)[0]["verdict"]["step"], "start the node b")
         self.check(self.call("a", "status", "--exit-code"), NO, err="alone: ")
+        self.assertRegex(self.do("a", "top"), r"\nproblem +alone: ")
         self.assertRegex(self.do("a", "status"), r"\nrarely +if addresses .*\n.*\n +if a restore .*`gossip renew cluster`")
 
     def test_a_removal_works_as_printed(self) -> None:

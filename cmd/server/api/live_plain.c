@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/answers/plain.h"
+#include "cmd/answers/problems.h"
 #include "cmd/answers/verdict.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
@@ -53,6 +54,21 @@ static void add_rate(struct text *text, double rate, const char *words)
     text_print(text, "%.*f%s", rate > 0 && rate < 10, rate, words);
 }
 
+/* The verdict names only the likeliest cause. Scripts look for these lines. */
+static void add_problems(const struct subject *subject, struct text *text)
+{
+    bool has[PROBLEMS];
+
+    problems_look(subject, has);
+    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+        if (!has[i])
+            continue;
+        colour_add(text, subject->colour, COLOUR_BAD, "problem", 9);
+        problem_text(i, text);
+        text_add(text, "\n");
+    }
+}
+
 static void add_node(const struct live *live, const struct subject *subject, struct text *text)
 {
     struct gossip_room room;
@@ -64,6 +80,7 @@ static void add_node(const struct live *live, const struct subject *subject, str
     lags_add_summary(&live->lags, text);
     text_add(text, "\n");
     verdict_add_lines(subject, strlen("network  "), text);
+    add_problems(subject, text);
     colour_add(text, subject->colour, COLOUR_HEADING, "events", 9);
     add_rate(text, live->rates[RATE_PUBLISHED], "/s written, ");
     add_rate(text, live->rates[RATE_DELIVERED], "/s received, in ");
