@@ -216,8 +216,10 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         spread_pass_on_return(node, peer->certificate.node);
     liveness_note_met(node, peer);
     peer_note_heard(peer, node->now_ms);
-    if (peer->state != GOSSIP_PEER_ALIVE)
+    if (peer->state != GOSSIP_PEER_ALIVE) {
+        spread_note_alive(node);
         peer_note_alive(&node->peers, peer);
+    }
     peer_stir(&node->peers, peer);
     targets_stir(&node->peers);
     targets_make_room(&node->peers);

@@ -253,6 +253,15 @@ int spread_tell_again(struct gossip_node *node, uint32_t number)
     return is_told ? tell(node, number) : GOSSIP_OK;
 }
 
+void spread_note_alive(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct spread_peer *peer = &node->peers.items[node->peers.met[i]]->spread;
+
+        peer->has_news = peer->has_news || peer->told != 0;
+    }
+}
+
 void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOSSIP_ID_SIZE])
 {
     for (size_t i = 0; i < node->peers.met_count; i++) {

@@ -579,6 +579,45 @@ static void neighbours_without_a_common_contact(struct story *story)
     story_end(story);
 }
 
+static bool thinks_apart(struct world *world, unsigned node, unsigned a, unsigned b)
+{
+    const struct peers *peers = &world_gossip(world, node)->node->peers;
+
+    return presence_are_apart(peers->items[peers_find_node(peers, world_identity(world, a)->node)],
+                              peers->items[peers_find_node(peers, world_identity(world, b)->node)]);
+}
+
+static bool loses_first_spread(void *context, unsigned from, unsigned to,
+                               const struct gossip_datagram *datagram)
+{
+    unsigned *seen = context;
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+
+    return to == 0 && open_box(from, to, datagram, plain) > 0 && plain[0] == MESSAGE_SPREAD &&
+           seen[from]++ == 0;
+}
+
+/* n2 and n3 hear each other again, while n5 is gone for all. If n1 missed that news, it would send
+ * them needless copies for ever. */
+static void reunion_is_told_again(struct story *story)
+{
+    struct shape five = mesh(5);
+    unsigned seen[5] = {0};
+    struct world *world;
+
+    five.hops[1][2] = five.hops[2][1] = 2;
+    world = begin(story, &five);
+    world_stop(world, 4);
+    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(thinks_apart(world, 0, 1, 2));
+    world_set_tap(world, loses_first_spread, seen);
+    world_heal(world);
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(hears(world, 1, 2));
+    assert_false(thinks_apart(world, 0, 1, 2));
+    end(story);
+}
+
 LONG_STORY(in_a_mesh, 5)
 LONG_STORY(busy_mesh, 3)
 LONG_STORY(gathered, 5)
@@ -586,6 +625,7 @@ LONG_STORY(last_words, 5)
 LONG_STORY(cut_in_half, 3)
 LONG_STORY(two_meet, 5)
 LONG_STORY(neighbours_without_a_common_contact, 10)
+LONG_STORY(reunion_is_told_again, 5)
 
 static int setup(void **state)
 {
@@ -608,6 +648,7 @@ int main(void)
         TEST(busy_mesh), TEST(cut_in_half),
         TEST(two_meet),  TEST(neighbours_without_a_common_contact),
         TEST(gathered),  TEST(last_words),
+        TEST(reunion_is_told_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
