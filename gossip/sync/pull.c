@@ -494,15 +494,20 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     struct peer *peer = node->peers.items[number];
     struct pull *pull = &peer->pull;
     uint64_t end;
+    bool may_resume;
 
     if (tail_of(node, run->author) >= run->last)
         pull->proven_ms = node->pulls.pulled_ms = node->now_ms;
     if (lacks_note_part(node, peer, run))
         node->pulls.pulled_ms = node->now_ms;
     end = pull->proven_ms + race_trust_ms(node, peer);
-    if (pull->promise_ms == UINT64_MAX || pull->promise_ms >= end)
+    /* On a slow line, a peer that goes on after a pause gets its promise back. The peers that were
+     * asked meanwhile hardly get through, and each of them would make us ask another. */
+    may_resume = is_line_slow(node) && node->now_ms < end && !peer->failed;
+    if (pull->promise_ms == UINT64_MAX ? !may_resume : pull->promise_ms >= end)
         return;
     pull->promise_ms = promise_end(node, peer) < end ? promise_end(node, peer) : end;
+    peer_stir(&node->peers, peer);
     for (size_t i = 0; i < pull->want_count; i++) {
         struct author *author;
         bool was_unknown = pull->wants[i].number == NO_AUTHOR;
@@ -513,7 +518,7 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
             continue;
         author = node->authors.items[pull->wants[i].number];
         /* While the author was unknown, nobody could note which peer we asked. */
-        if (was_unknown && author->asked_until <= node->now_ms) {
+        if ((was_unknown || may_resume) && author->asked_until <= node->now_ms) {
             author->asked_peer = number;
             author->asked_until = pull->promise_ms;
         }

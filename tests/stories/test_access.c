@@ -620,6 +620,51 @@ static void trickling_source_is_overtaken(struct story *story)
     story_end(story);
 }
 
+/* The site gets no parts for a while, and then only those of its first source. */
+struct source_pause {
+    struct world *world;
+    unsigned source;
+    uint64_t from_ms;
+};
+
+static bool pause_source(void *context, unsigned from, unsigned to,
+                         const struct gossip_datagram *datagram)
+{
+    struct source_pause *pause = context;
+    uint64_t now_ms = world_now(pause->world);
+
+    if (to != SITE || datagram->size < 1100)
+        return false;
+    if (now_ms < pause->from_ms) {
+        pause->source = from;
+        return false;
+    }
+    return from != pause->source || now_ms < pause->from_ms + 5 * STORY_SECOND_MS;
+}
+
+/* On a full line, the first parts of a second source are often lost. That must not make the site
+ * ask one peer after another. */
+static void source_that_goes_on_is_trusted_again(struct story *story)
+{
+    static const uint8_t payload[MEGABYTE];
+    struct world *world = begin(story, NODES, &access_profiles[ACCESS_2G]);
+    struct source_pause pause = {.world = world};
+    uint64_t pulls;
+
+    world_stop(world, SITE);
+    assert_true(world_publish(world, 0, payload, sizeof(payload)));
+    world_run(world, STORY_MINUTE_MS);
+    world_start(world, SITE);
+    pause.from_ms = world_now(world) + 10 * STORY_SECOND_MS;
+    world_set_tap(world, pause_source, &pause);
+    world_run(world, 22 * STORY_SECOND_MS);
+    pulls = story_stats(world, SITE).pulls;
+    world_run(world, 12 * STORY_SECOND_MS);
+    assert_in_range(story_stats(world, SITE).pulls - pulls, 0, 1);
+    world_set_tap(world, NULL, NULL);
+    story_end(story);
+}
+
 /* Loses each copy of the part that ends the first run, for a while. */
 struct tail_loss {
     struct world *world;
@@ -731,6 +776,7 @@ SITE_STORY(answer_that_does_not_flow_is_cut)
 SITE_STORY(slow_reader_fetches_each_event_once)
 SITE_STORY(large_events_cross_an_awful_link_about_once)
 SITE_STORY(trickling_source_is_overtaken)
+SITE_STORY(source_that_goes_on_is_trusted_again)
 SITE_STORY(large_runs_wait_for_a_lost_part)
 SITE_STORY(acks_fit_a_narrow_uplink)
 SITE_STORY(long_queue_stays_short)
@@ -776,6 +822,7 @@ int main(void)
         STORY_TEST(slow_reader_fetches_each_event_once),
         STORY_TEST(large_events_cross_an_awful_link_about_once),
         STORY_TEST(trickling_source_is_overtaken),
+        STORY_TEST(source_that_goes_on_is_trusted_again),
         STORY_TEST(large_runs_wait_for_a_lost_part),
         STORY_TEST(acks_fit_a_narrow_uplink),
         STORY_TEST(long_queue_stays_short),
