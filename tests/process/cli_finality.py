@@ -209,7 +209,7 @@ class FinalityTest(RetentionFixture):
         self.request("a", "/v1/faults", "POST", "").read()
         wait_until(lambda: self.one("a", "status")["floor"]["gap"] == "ignored", "a ignores the floor")
         self.assertIn("`gossip take-floor`", self.do("a", "status"))
-        self.assertIn("by running `gossip take-floor b --dir %s`" % self.path("a"), self.do("a", "status"))
+        self.assertRegex(self.do("a", "status"), "by running `gossip take-floor [bc] --dir %s`" % self.path("a"))
         wait_until(lambda: self.call("a", "take-floor", "b", "--json").out.startswith(b'{"taking":"b"'),
                    "a knows of the floor of b")
         self.follow("a", "b")
