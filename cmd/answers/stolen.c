@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/members.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/least.h"
@@ -63,11 +64,15 @@ int stolen_add_last(const struct subject *subject, const uint8_t key[GOSSIP_KEY_
             shown += result;
         }
     }
-    if (shown > 0 || looked > READ_MAX)
-        text_print(text,
-                   "to take back what a thief wrote, find the last good event with `gossip log "
-                   "--author %s`, and run `gossip evict --after EVENT %s`\n",
-                   name, name);
+    if (shown == 0 && looked <= READ_MAX)
+        return GOSSIP_OK;
+    text_print(text,
+               "to take back what a thief wrote, find the last good event with `gossip log "
+               "--author %s",
+               name);
+    advice_add(subject, "{dir}`, and run `gossip evict --after EVENT ", SIZE_MAX, text);
+    text_add(text, name);
+    advice_add(subject, "{dir}`\n", SIZE_MAX, text);
     return GOSSIP_OK;
 }
 

@@ -98,6 +98,17 @@ class Verdict(MembersFixture):
         self.down("started")
         self.check(gossip(*command, cwd="/"), OK)
 
+    def test_the_advice_after_an_eviction_works_as_printed(self) -> None:
+        self.add("b")
+        self.do("b", "put", "k", "bad")
+        wait_until(lambda: self.call("a", "get", "k").code == OK, "a has the write")
+        self.down("b")
+        text = self.call("a", "evict", "b").out.decode()
+        self.assertIn(b"b:1", gossip(*self.advised(text, "log"), cwd="/").out)
+        command = ["none" if word == "EVENT" else word for word in self.advised(text, "evict")]
+        self.assertEqual(gossip(*command, cwd="/").code, OK)
+        self.assertEqual(self.call("a", "get", "k").code, NO)
+
     def test_leave_and_renew_name_the_directory(self) -> None:
         self.add("b")
         self.down("b")
