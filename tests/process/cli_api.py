@@ -9,6 +9,7 @@ import http.client
 import json
 import os
 import re
+import resource
 import select
 import shutil
 import signal
@@ -226,6 +227,13 @@ class ConnectionsTest(SidecarFixture):
     def metric(self, start):
         return next(float(line.split()[-1]) for line in self.ask(READER, "GET", "/metrics")[1].splitlines()
                     if line.startswith(start))
+
+    def test_port_brings_descriptors_for_its_connections(self):
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(1024, hard), hard))
+        self.up()
+        self.assertEqual(self.metric("process_max_fds"), min(2048, hard))
 
     def test_connections_without_a_token_give_way(self):
         self.up()

@@ -7,6 +7,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "gossip/base/least.h"
+
 uint64_t process_cpu_us(void)
 {
     struct rusage usage;
@@ -49,4 +51,15 @@ uint64_t process_descriptors_max(void)
     struct rlimit limit;
 
     return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_cur;
+}
+
+void process_allow_descriptors(uint64_t count)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur >= count)
+        return;
+    limit.rlim_cur = least(count, limit.rlim_max);
+    /* If this fails, the node says so when it runs out of descriptors. */
+    (void)setrlimit(RLIMIT_NOFILE, &limit);
 }
