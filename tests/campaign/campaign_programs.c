@@ -184,6 +184,23 @@ static int take_change(struct programs *programs, unsigned node, const struct go
     return GOSSIP_OK;
 }
 
+/* A view without more changes has exactly the events of its node's clock. */
+static void compare_clock(struct programs *programs, unsigned node)
+{
+    const struct gossip *gossip = world_gossip(programs->world, node);
+    const struct gossip_view *view = programs->items[node].view;
+
+    for (uint32_t i = 0; i < gossip_author_count(gossip); i++) {
+        uint64_t seq = gossip_vclock_get(gossip_clock(gossip), i);
+
+        if (gossip_view_has(view, (struct gossip_dot){i, seq}) != (seq > 0) ||
+            gossip_view_has(view, (struct gossip_dot){i, seq + 1}))
+            checker_report(programs->world->checker, INVARIANT_VALUES,
+                           "the view at n%u has no more changes, and other writes than the node",
+                           node + 1);
+    }
+}
+
 void programs_view(struct programs *programs, unsigned number, uint64_t count)
 {
     struct world_node *node = &programs->world->nodes[number];
@@ -201,8 +218,10 @@ void programs_view(struct programs *programs, unsigned number, uint64_t count)
         if (error < 0)
             found = error;
     }
-    if (found == 0 && key_index_backlog(node->gossip->node) == 0 && !host_is_early(node->gossip))
+    if (found == 0 && key_index_backlog(node->gossip->node) == 0 && !host_is_early(node->gossip)) {
+        compare_clock(programs, number);
         found = compare_copy(programs, number);
+    }
     world_end_read(node, found);
 }
 
