@@ -248,8 +248,13 @@ int spread_tell_again(struct gossip_node *node, uint32_t number)
     if (peer->repeat == 0 || node->peers.items[number]->presence.missed > 0)
         return GOSSIP_OK;
     is_told = peer->has_news || has_use(node, peer);
-    if (--peer->repeat == 0 && peer->told != UINT64_MAX)
+    if (is_told && peer->told != unheard(node)) {
+        /* The list has changed since, so this is the first message that has it. */
+        peer->told = unheard(node);
+        peer->repeat = REPEATS;
+    } else if (--peer->repeat == 0) {
         peer->has_news = false;
+    }
     return is_told ? tell(node, number) : GOSSIP_OK;
 }
 

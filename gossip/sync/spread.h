@@ -34,8 +34,8 @@ void spread_note_missed(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZ
  * NOMEM. */
 int spread_tell_again(struct gossip_node *node, uint32_t peer);
 
-/* A peer has become alive. The peers that were told otherwise get the correction with all its
- * repeats, because nothing else would ever correct them. */
+/* A peer has become alive. The peers that were told that we miss some node get the new list with
+ * all its repeats, because nothing else would ever correct them. */
 void spread_note_alive(struct gossip_node *node);
 
 /* A member that was absent is back: informant is that member, or reports on it. Makes the peers

@@ -6,8 +6,10 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/reports.h"
+#include "gossip/sync/spread.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 
@@ -544,6 +546,26 @@ GUARD(neighbour_with_old_news_is_asked_too)
     assert_int_equal(count_sent(n1, n4, MESSAGE_REPORT_ASK), 1);
 }
 
+/* n1 repeats its list just while it misses n3. */
+GUARD(list_that_only_a_repeat_has_told_is_corrected)
+{
+    struct peer *told;
+
+    halt(3);
+    told = peer_of(n1, n2);
+    told->spread.repeat = 1;
+    peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+    OK(spread_tell_again(n1, told->number));
+    carry(n1, n2, MESSAGE_SPREAD);
+    assert_false(presence_peer_hears(&peer_of(n2, n1)->spread, n3->identity->node));
+    peer_of(n1, n3)->state = GOSSIP_PEER_ALIVE;
+    node_hearing_changed(n1);
+    pass(n1, STORY_MINUTE_MS);
+    OK(spread_time(n1));
+    carry(n1, n2, MESSAGE_SPREAD);
+    assert_true(presence_peer_hears(&peer_of(n2, n1)->spread, n3->identity->node));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -567,6 +589,7 @@ int main(void)
         GUARD_TEST(member_that_misses_exchanges_is_not_reported_as_just_heard),
         GUARD_TEST(question_is_passed_on_with_fewer_hops_and_never_back),
         GUARD_TEST(neighbour_with_old_news_is_asked_too),
+        GUARD_TEST(list_that_only_a_repeat_has_told_is_corrected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
