@@ -75,10 +75,11 @@ struct pull {
         uint8_t author[GOSSIP_ID_SIZE];
         uint32_t number; /* Local number of the author, or NO_AUTHOR if it was unknown. */
         uint64_t last;
-        uint64_t cut;  /* Also ask for the record that made this cut; 0: no cut. */
-        uint64_t tail; /* End of the author's chain here when we asked. */
-        uint64_t had;  /* The author's cut here when we asked. */
-    } * wants;         /* Room for GOSSIP_WANTS_MAX, or NULL. */
+        uint64_t cut;       /* Also ask for the record that made this cut; 0: no cut. */
+        uint64_t tail;      /* End of the author's chain here when we asked. */
+        uint64_t had;       /* The author's cut here when we asked. */
+        uint64_t proven_ms; /* As below, for this author alone. */
+    } * wants;              /* Room for GOSSIP_WANTS_MAX, or NULL. */
     size_t want_count;
     uint32_t count;    /* Parts of the answer; 0: no part has told that yet. */
     uint32_t received; /* Parts that have arrived. */
@@ -89,6 +90,7 @@ struct pull {
     bool again;       /* We needed more while this pull was open. */
     bool is_kept;     /* That was records: the next pull is kept for them. */
     bool has_refused; /* A part of the answer was not taken. */
+    bool left_out;    /* The last answer had events, but none of an author that we did not know. */
     size_t records;   /* How many records we had when we asked for some; 0: we asked for none. */
     unsigned fails;   /* Pulls in a row that have brought nothing. */
     uint64_t dropped; /* stats.dropped when the last window of the answer began. */

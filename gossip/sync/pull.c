@@ -198,6 +198,14 @@ static uint64_t promise_end(const struct gossip_node *node, const struct peer *p
            least(peer_patience(peer) << is_line_slow(node), node->pulls.promise_max_ms);
 }
 
+/* Only an author's own runs keep others from being asked for it. Else a peer could hold it back by
+ * sending events of another author. */
+static uint64_t trust_end(const struct gossip_node *node, const struct peer *peer,
+                          const struct pull_want *want)
+{
+    return want->proven_ms + race_trust_ms(node, peer);
+}
+
 /* How long a pull may bring nothing. A peer that repeats lost parts gets time for that. */
 static uint64_t pull_patience(const struct gossip_node *node, const struct peer *peer)
 {
@@ -227,12 +235,14 @@ static bool is_asked_enough(const struct gossip_node *node, const uint8_t *autho
 
     for (size_t i = 0; i < node->peers.count && asked < ASKED_MAX; i++) {
         const struct peer *peer = node->peers.items[i];
+        bool is_enough = (peer->pull.brought || is_line_slow(node)) && !peer->pull.left_out;
 
         if (!peer->pull.open || peer->failed || peer->pull.promise_ms == UINT64_MAX)
             continue;
         for (size_t j = 0; j < peer->pull.want_count; j++) {
-            if (memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0)
-                asked += peer->pull.brought || is_line_slow(node) ? ASKED_MAX : 1;
+            if (memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0 &&
+                node->now_ms < trust_end(node, peer, &peer->pull.wants[j]))
+                asked += is_enough ? ASKED_MAX : 1;
         }
     }
     return asked >= ASKED_MAX;
@@ -275,6 +285,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     for (size_t i = 0; i < count && peer->pull.want_count < GOSSIP_WANTS_MAX; i++) {
         uint32_t author = authors_find(&node->authors, needs[i].author);
         size_t before = plan.message.want_count;
+        uint64_t proven_ms = node->now_ms;
 
         if ((node->lasting.without & WITHOUT_EXCHANGE) != 0 && author != node->self)
             continue;
@@ -295,8 +306,12 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
             }
             plan_author(node, number, &needs[i], &plan);
             if (plan.message.want_count > before && !peer->failed && !is_promised) {
+                if (asked->asked_peer == number && asked->left_out_ms != 0)
+                    proven_ms = asked->left_out_ms;
+                asked->left_out_ms = 0;
                 asked->asked_peer = number;
-                asked->asked_until = promise_end(node, peer);
+                asked->asked_until =
+                    least(promise_end(node, peer), proven_ms + race_trust_ms(node, peer));
             }
         } else if (is_asked_enough(node, needs[i].author)) {
             peer->passed_over = true;
@@ -312,6 +327,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
             want->cut = needs[i].cut;
             want->tail = tail_of(node, needs[i].author);
             want->had = cut_of(node, needs[i].author);
+            want->proven_ms = proven_ms;
         }
     }
     if (plan.message.want_count == 0 && record_count == 0)
@@ -373,6 +389,25 @@ static void ask_others(struct gossip_node *node, uint32_t number)
     }
 }
 
+static bool has_moved(const struct gossip_node *node, const struct pull_want *want)
+{
+    return tail_of(node, want->author) > want->tail || cut_of(node, want->author) != want->had;
+}
+
+/* The answer has left some authors out. The next pull must not give the peer new time for them. */
+static void note_left_out(struct gossip_node *node, struct peer *peer)
+{
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        const struct pull_want *want = &peer->pull.wants[i];
+        uint32_t author = authors_find(&node->authors, want->author);
+
+        if (author == NO_AUTHOR)
+            peer->pull.left_out = true;
+        else if (!has_moved(node, want) && node->authors.items[author]->asked_peer == peer->number)
+            node->authors.items[author]->left_out_ms = want->proven_ms;
+    }
+}
+
 /* A pull has ended, so we may ask other peers for the same events. If this peer did not send all
  * that it said it had, we ask them at once. Returns false if no chain has grown or was cut, and not
  * for the first time. */
@@ -389,17 +424,19 @@ static bool end_pull(struct gossip_node *node, uint32_t number)
         const struct pull_want *want = &peer->pull.wants[i];
         uint32_t author = authors_find(&node->authors, want->author);
 
-        moved +=
-            tail_of(node, want->author) > want->tail || cut_of(node, want->author) != want->had;
+        moved += has_moved(node, want);
         if (author != NO_AUTHOR && node->authors.items[author]->asked_peer == number)
             node->authors.items[author]->asked_until = 0;
     }
+    peer->pull.left_out = false;
     if (moved == peer->pull.want_count) {
         peer->failed = false;
         return true;
     }
     if (moved == 0)
         peer->failed = true;
+    else
+        note_left_out(node, peer);
     ask_others(node, number);
     return moved > 0 || !had_failed || MUSEUM(ASK_AGAIN);
 }
@@ -493,11 +530,16 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
 {
     struct peer *peer = node->peers.items[number];
     struct pull *pull = &peer->pull;
+    bool is_proven = tail_of(node, run->author) >= run->last;
     uint64_t end;
     bool may_resume;
 
-    if (tail_of(node, run->author) >= run->last)
+    if (is_proven)
         pull->proven_ms = node->pulls.pulled_ms = node->now_ms;
+    for (size_t i = 0; i < pull->want_count && is_proven; i++) {
+        if (memcmp(pull->wants[i].author, run->author, GOSSIP_ID_SIZE) == 0)
+            pull->wants[i].proven_ms = node->now_ms;
+    }
     if (lacks_note_part(node, peer, run))
         node->pulls.pulled_ms = node->now_ms;
     end = pull->proven_ms + race_trust_ms(node, peer);
@@ -506,24 +548,24 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     may_resume = is_line_slow(node) && node->now_ms < end && !peer->failed;
     if (pull->promise_ms == UINT64_MAX ? !may_resume : pull->promise_ms >= end)
         return;
-    pull->promise_ms = promise_end(node, peer) < end ? promise_end(node, peer) : end;
+    pull->promise_ms = least(promise_end(node, peer), end);
     peer_stir(&node->peers, peer);
     for (size_t i = 0; i < pull->want_count; i++) {
+        struct pull_want *want = &pull->wants[i];
+        bool was_unknown = want->number == NO_AUTHOR;
         struct author *author;
-        bool was_unknown = pull->wants[i].number == NO_AUTHOR;
 
         if (was_unknown)
-            pull->wants[i].number = authors_find(&node->authors, pull->wants[i].author);
-        if (pull->wants[i].number == NO_AUTHOR)
+            want->number = authors_find(&node->authors, want->author);
+        if (want->number == NO_AUTHOR)
             continue;
-        author = node->authors.items[pull->wants[i].number];
+        author = node->authors.items[want->number];
         /* While the author was unknown, nobody could note which peer we asked. */
-        if ((was_unknown || may_resume) && author->asked_until <= node->now_ms) {
+        if (((was_unknown || may_resume) && author->asked_until <= node->now_ms) ||
+            (author->asked_peer == number && author->asked_until > 0)) {
             author->asked_peer = number;
-            author->asked_until = pull->promise_ms;
+            author->asked_until = least(pull->promise_ms, trust_end(node, peer, want));
         }
-        if (author->asked_peer == number && author->asked_until > 0)
-            author->asked_until = pull->promise_ms;
     }
 }
 
@@ -532,10 +574,12 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
 static bool goes_on(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
+    uint64_t end = peer->pull.proven_ms + race_trust_ms(node, peer);
 
     if (peer->pull.dropped != node->stats.dropped || node->space.is_read_only)
         return false;
-    peer->pull.promise_ms = promise_end(node, peer);
+    if (node->now_ms < end)
+        peer->pull.promise_ms = least(promise_end(node, peer), end);
     peer_stir(&node->peers, peer);
     for (size_t i = 0; i < peer->pull.want_count; i++) {
         struct pull_want *want = &peer->pull.wants[i];
@@ -552,7 +596,7 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
             continue;
         }
         author->asked_peer = number;
-        author->asked_until = peer->pull.promise_ms;
+        author->asked_until = least(peer->pull.promise_ms, trust_end(node, peer, want));
     }
     return true;
 }

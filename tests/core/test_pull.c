@@ -133,6 +133,77 @@ GUARD(source_that_trickles_wins_no_race_and_keeps_no_trust)
     }
 }
 
+/* n2 is asked for its own events and for those of n3. It completes no run of n3. */
+GUARD(no_trick_holds_an_author_back_for_longer)
+{
+    enum { STEADY, OWN_RUNS, MORE_WINDOWS, PAUSES, CASES, STEP_MS = 500 };
+    const uint64_t trust_ms = (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
+
+    for (int trick = 0; is_case(trick, CASES); trick++) {
+        struct wire_part part = {.has_request = true, .count = 1000, .run = {.present = true}};
+        const struct author *held;
+        struct peer *peer;
+
+        halt(3);
+        put(n3, NULL);
+        carry(n3, n2, MESSAGE_PART);
+        put(n2, NULL);
+        lose_mail();
+        exchange(n1, n2);
+        peer = peer_of(n1, n2);
+        held = author_of(n1, n3);
+        assert_int_equal(peer->pull.want_count, 2);
+        peer->acks = true;
+        peer->rtt_ms = 5000;
+        n1->pulls.promise_max_ms = GOSSIP_PROMISE_MS + (trick == PAUSES);
+        part.request = peer->pull.request;
+        part.run.author = trick == OWN_RUNS ? author_of(n1, n2)->stored.id : held->stored.id;
+        part.run.first = part.run.last = trick == OWN_RUNS ? 1 : 2;
+        for (uint64_t ms = 0; ms < 2 * trust_ms; ms += STEP_MS, part.index++) {
+            if (trick != PAUSES || ms % 4000 == 0) {
+                part.count += trick == MORE_WINDOWS;
+                OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+                assert_int_equal(held->asked_until > n1->now_ms, ms < trust_ms);
+            }
+            pass(n1, STEP_MS);
+            OK(pull_time(n1));
+        }
+    }
+}
+
+/* n2 ends each pull with an event of its own, and never sends those of another author. */
+GUARD(new_pulls_win_no_time_for_an_author_that_was_left_out)
+{
+    const uint64_t trust_ms = (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
+
+    for (int is_known = 0; is_case(is_known, 2); is_known++) {
+        struct need needs[2] = {{.last = 1000}, {.author = {1}, .last = 1000}};
+        struct peer *peer;
+
+        halt(3);
+        peer = peer_of(n1, n2);
+        memcpy(needs[0].author, author_of(n1, n2)->stored.id, GOSSIP_ID_SIZE);
+        if (is_known)
+            memcpy(needs[1].author, author_of(n1, n3)->stored.id, GOSSIP_ID_SIZE);
+        OK(pull_begin(n1, peer->number, needs, 2, NULL, 0));
+        for (uint64_t ms = 0; ms <= trust_ms; ms += 100) {
+            struct wire_part part = {.has_request = true,
+                                     .request = peer->pull.request,
+                                     .count = 1,
+                                     .more = true,
+                                     .has_introduction = true};
+
+            peer->pull.wants[0].tail--; /* As if an event had come. */
+            pass(n1, 100);
+            OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+            assert_int_not_equal(peer->pull.request, part.request);
+        }
+        peer->pull.brought = true;
+        OK(pull_begin(n1, peer_of(n1, n3)->number, &needs[1], 1, NULL, 0));
+        assert_true(peer_of(n1, n3)->pull.open);
+    }
+}
+
 GUARD(only_new_data_prolongs_a_pull)
 {
     enum { INTRODUCTION, RUN, RECORD, EMPTY_PART, KNOWN_PART, CASES };
@@ -288,6 +359,8 @@ int main(void)
         GUARD_TEST(answer_goes_on_only_behind_parts_that_were_taken),
         GUARD_TEST(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing),
         GUARD_TEST(source_that_trickles_wins_no_race_and_keeps_no_trust),
+        GUARD_TEST(no_trick_holds_an_author_back_for_longer),
+        GUARD_TEST(new_pulls_win_no_time_for_an_author_that_was_left_out),
         GUARD_TEST(only_new_data_prolongs_a_pull),
         GUARD_TEST(one_pull_brings_a_bounded_range_of_records),
         GUARD_TEST(messages_that_take_long_share_one_limit),

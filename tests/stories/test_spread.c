@@ -640,14 +640,22 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(hears),     TEST(pruned),
-        TEST(line),      TEST(ring),
-        TEST(grid),      TEST(bridge),
-        TEST(new_cut),   TEST(lost),
-        TEST(mixed),     TEST(in_a_mesh),
-        TEST(busy_mesh), TEST(cut_in_half),
-        TEST(two_meet),  TEST(neighbours_without_a_common_contact),
-        TEST(gathered),  TEST(last_words),
+        TEST(hears),
+        TEST(pruned),
+        TEST(line),
+        TEST(ring),
+        TEST(grid),
+        TEST(bridge),
+        TEST(new_cut),
+        TEST(lost),
+        TEST(mixed),
+        TEST(in_a_mesh),
+        TEST(busy_mesh),
+        TEST(cut_in_half),
+        TEST(two_meet),
+        TEST(neighbours_without_a_common_contact),
+        TEST(gathered),
+        TEST(last_words),
         TEST(reunion_is_told_again),
     };
 
