@@ -78,7 +78,8 @@ struct pull {
         uint64_t cut;       /* Also ask for the record that made this cut; 0: no cut. */
         uint64_t tail;      /* End of the author's chain here when we asked. */
         uint64_t had;       /* The author's cut here when we asked. */
-        uint64_t proven_ms; /* As below, for this author alone. */
+        uint64_t proven_ms; /* When we first asked for this author, or its last run was whole. */
+        bool is_begun;      /* The peer has sent some of it, or has left it out of an answer. */
     } * wants;              /* Room for GOSSIP_WANTS_MAX, or NULL. */
     size_t want_count;
     uint32_t count;    /* Parts of the answer; 0: no part has told that yet. */
@@ -90,7 +91,6 @@ struct pull {
     bool again;       /* We needed more while this pull was open. */
     bool is_kept;     /* That was records: the next pull is kept for them. */
     bool has_refused; /* A part of the answer was not taken. */
-    bool left_out;    /* The last answer had events, but none of an author that we did not know. */
     size_t records;   /* How many records we had when we asked for some; 0: we asked for none. */
     unsigned fails;   /* Pulls in a row that have brought nothing. */
     uint64_t dropped; /* stats.dropped when the last window of the answer began. */
@@ -100,6 +100,10 @@ struct pull {
     uint64_t promise_ms;
     uint64_t proven_ms;  /* When the last complete events that we asked for came. */
     uint64_t refused_at; /* 1 + the peer's revision when we last refused a run of it. */
+    /* The last answer has left authors out. Pulls that begin before this time get no new trust for
+     * those. For the authors that we do not know, their trust began at unknown_ms; 0: none. */
+    uint64_t left_out_until;
+    uint64_t unknown_ms;
     struct race_entry race;
 };
 

@@ -206,6 +206,33 @@ static uint64_t trust_end(const struct gossip_node *node, const struct peer *pee
     return want->proven_ms + race_trust_ms(node, peer);
 }
 
+/* The author's trust lasts as long as that of the whole pull. */
+static void renew_trust(struct pull *pull, const uint8_t *author, bool is_first_only)
+{
+    for (size_t i = 0; i < pull->want_count; i++) {
+        struct pull_want *want = &pull->wants[i];
+
+        if (memcmp(want->author, author, GOSSIP_ID_SIZE) == 0 &&
+            !(is_first_only && want->is_begun)) {
+            want->proven_ms = pull->proven_ms;
+            want->is_begun = true;
+        }
+    }
+}
+
+/* Since when peer has been leaving an author out of its answers; 0 if it has not. */
+static uint64_t left_out_since(const struct gossip_node *node, const struct peer *peer,
+                               uint32_t author)
+{
+    if (node->now_ms >= peer->pull.left_out_until)
+        return 0;
+    if (author == NO_AUTHOR)
+        return peer->pull.unknown_ms;
+    return node->authors.items[author]->asked_peer == peer->number
+               ? node->authors.items[author]->left_out_ms
+               : 0;
+}
+
 /* How long a pull may bring nothing. A peer that repeats lost parts gets time for that. */
 static uint64_t pull_patience(const struct gossip_node *node, const struct peer *peer)
 {
@@ -227,22 +254,21 @@ static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
 }
 
 /* An author is unknown until its first run is whole, so it has no asked_peer yet. That run may have
- * megabytes, which must not come from all peers at once. On a slow line, or once a
- * peer sends the run, one is enough. */
+ * megabytes, which must not come from all peers at once. On a slow line, or once a peer
+ * sends the run, one trusted peer is enough. */
 static bool is_asked_enough(const struct gossip_node *node, const uint8_t *author)
 {
     unsigned asked = 0;
 
     for (size_t i = 0; i < node->peers.count && asked < ASKED_MAX; i++) {
         const struct peer *peer = node->peers.items[i];
-        bool is_enough = (peer->pull.brought || is_line_slow(node)) && !peer->pull.left_out;
 
         if (!peer->pull.open || peer->failed || peer->pull.promise_ms == UINT64_MAX)
             continue;
         for (size_t j = 0; j < peer->pull.want_count; j++) {
             if (memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0 &&
                 node->now_ms < trust_end(node, peer, &peer->pull.wants[j]))
-                asked += is_enough ? ASKED_MAX : 1;
+                asked += peer->pull.brought || is_line_slow(node) ? ASKED_MAX : 1;
         }
     }
     return asked >= ASKED_MAX;
@@ -285,7 +311,8 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     for (size_t i = 0; i < count && peer->pull.want_count < GOSSIP_WANTS_MAX; i++) {
         uint32_t author = authors_find(&node->authors, needs[i].author);
         size_t before = plan.message.want_count;
-        uint64_t proven_ms = node->now_ms;
+        uint64_t left_out_ms = left_out_since(node, peer, author);
+        uint64_t proven_ms = left_out_ms != 0 ? left_out_ms : node->now_ms;
 
         if ((node->lasting.without & WITHOUT_EXCHANGE) != 0 && author != node->self)
             continue;
@@ -306,9 +333,6 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
             }
             plan_author(node, number, &needs[i], &plan);
             if (plan.message.want_count > before && !peer->failed && !is_promised) {
-                if (asked->asked_peer == number && asked->left_out_ms != 0)
-                    proven_ms = asked->left_out_ms;
-                asked->left_out_ms = 0;
                 asked->asked_peer = number;
                 asked->asked_until =
                     least(promise_end(node, peer), proven_ms + race_trust_ms(node, peer));
@@ -328,6 +352,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
             want->tail = tail_of(node, needs[i].author);
             want->had = cut_of(node, needs[i].author);
             want->proven_ms = proven_ms;
+            want->is_begun = left_out_ms != 0;
         }
     }
     if (plan.message.want_count == 0 && record_count == 0)
@@ -394,18 +419,29 @@ static bool has_moved(const struct gossip_node *node, const struct pull_want *wa
     return tail_of(node, want->author) > want->tail || cut_of(node, want->author) != want->had;
 }
 
-/* The answer has left some authors out. The next pull must not give the peer new time for them. */
+/* Notes which authors an answer has left out, so that the next pull wins no time for them. Unknown
+ * authors share one time, which begins anew whenever one of them has come. */
 static void note_left_out(struct gossip_node *node, struct peer *peer)
 {
-    for (size_t i = 0; i < peer->pull.want_count; i++) {
-        const struct pull_want *want = &peer->pull.wants[i];
-        uint32_t author = authors_find(&node->authors, want->author);
+    struct pull *pull = &peer->pull;
+    uint64_t unknown_ms = 0;
+    bool has_new_author = false;
 
+    for (size_t i = 0; i < pull->want_count; i++) {
+        const struct pull_want *want = &pull->wants[i];
+        uint32_t author = authors_find(&node->authors, want->author);
+        bool is_left_out = !has_moved(node, want);
+
+        if (is_left_out)
+            pull->left_out_until = node->now_ms + race_trust_ms(node, peer);
+        has_new_author = has_new_author || (!is_left_out && want->tail == 0);
         if (author == NO_AUTHOR)
-            peer->pull.left_out = true;
-        else if (!has_moved(node, want) && node->authors.items[author]->asked_peer == peer->number)
-            node->authors.items[author]->left_out_ms = want->proven_ms;
+            unknown_ms = want->proven_ms;
+        else if (!is_left_out || node->authors.items[author]->asked_peer == peer->number)
+            node->authors.items[author]->left_out_ms = is_left_out ? want->proven_ms : 0;
     }
+    if (unknown_ms != 0 || has_new_author)
+        pull->unknown_ms = has_new_author ? 0 : unknown_ms;
 }
 
 /* A pull has ended, so we may ask other peers for the same events. If this peer did not send all
@@ -428,15 +464,13 @@ static bool end_pull(struct gossip_node *node, uint32_t number)
         if (author != NO_AUTHOR && node->authors.items[author]->asked_peer == number)
             node->authors.items[author]->asked_until = 0;
     }
-    peer->pull.left_out = false;
+    note_left_out(node, peer);
     if (moved == peer->pull.want_count) {
         peer->failed = false;
         return true;
     }
     if (moved == 0)
         peer->failed = true;
-    else
-        note_left_out(node, peer);
     ask_others(node, number);
     return moved > 0 || !had_failed || MUSEUM(ASK_AGAIN);
 }
@@ -536,10 +570,8 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
 
     if (is_proven)
         pull->proven_ms = node->pulls.pulled_ms = node->now_ms;
-    for (size_t i = 0; i < pull->want_count && is_proven; i++) {
-        if (memcmp(pull->wants[i].author, run->author, GOSSIP_ID_SIZE) == 0)
-            pull->wants[i].proven_ms = node->now_ms;
-    }
+    /* An answer brings one author after another, so the time of each begins with its first part. */
+    renew_trust(pull, run->author, !is_proven);
     if (lacks_note_part(node, peer, run))
         node->pulls.pulled_ms = node->now_ms;
     end = pull->proven_ms + race_trust_ms(node, peer);
@@ -569,8 +601,8 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     }
 }
 
-/* The peer goes on with another window, as if we had asked again. Returns false if we would not
- * have: we had no room for its runs, or another peer is bringing the events. */
+/* The peer goes on with another window. Returns false if we would not have asked for one: we had no
+ * room for its runs, or another peer is bringing the events. */
 static bool goes_on(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
@@ -586,7 +618,7 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
         struct author *author;
 
         want->number = authors_find(&node->authors, want->author);
-        if (want->number == NO_AUTHOR)
+        if (want->number == NO_AUTHOR || tail_of(node, want->author) >= want->last)
             continue;
         author = node->authors.items[want->number];
         if (author->asked_until > node->now_ms && author->asked_peer != number) {
@@ -617,6 +649,7 @@ static void yield(struct gossip_node *node, struct peer *peer, struct peer *winn
     if (peer->pull.want_count > 1)
         peer_want_exchange(&node->peers, peer);
     winner->failed = false;
+    renew_trust(&winner->pull, winner->pull.race.author, false);
     winner->pull.promise_ms = promise_end(node, winner);
     peer_stir(&node->peers, winner);
     if (author != NO_AUTHOR) {

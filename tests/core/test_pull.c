@@ -171,36 +171,55 @@ GUARD(no_trick_holds_an_author_back_for_longer)
     }
 }
 
+/* Sends the first part, and then announces one more and sends the next two. */
+static void send_two_windows(struct peer *peer, struct wire_part part)
+{
+    for (uint32_t count = part.count; part.index < 3; part.index++) {
+        part.count = count + (part.index > 0);
+        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+    }
+}
+
 /* n2 ends each pull with an event of its own, and never sends those of another author. */
 GUARD(new_pulls_win_no_time_for_an_author_that_was_left_out)
 {
+    enum { KNOWN, UNKNOWN, HAS_FAILED, JUST_BEGUN, LONG_AGO, CASES };
     const uint64_t trust_ms = (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
 
-    for (int is_known = 0; is_case(is_known, 2); is_known++) {
+    for (int why = 0; is_case(why, CASES); why++) {
         struct need needs[2] = {{.last = 1000}, {.author = {1}, .last = 1000}};
         struct peer *peer;
 
         halt(3);
         peer = peer_of(n1, n2);
         memcpy(needs[0].author, author_of(n1, n2)->stored.id, GOSSIP_ID_SIZE);
-        if (is_known)
+        peer->failed = why == HAS_FAILED;
+        if (why != UNKNOWN && why != JUST_BEGUN)
             memcpy(needs[1].author, author_of(n1, n3)->stored.id, GOSSIP_ID_SIZE);
         OK(pull_begin(n1, peer->number, needs, 2, NULL, 0));
-        for (uint64_t ms = 0; ms <= trust_ms; ms += 100) {
+        for (uint64_t ms = 0; ms <= (why == JUST_BEGUN ? 100 : trust_ms); ms += 100) {
             struct wire_part part = {.has_request = true,
                                      .request = peer->pull.request,
-                                     .count = 1,
+                                     .count = 2,
                                      .more = true,
                                      .has_introduction = true};
 
-            peer->pull.wants[0].tail--; /* As if an event had come. */
+            peer->pull.wants[0].had++; /* As if the author's chain had changed. */
             pass(n1, 100);
-            OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+            send_two_windows(peer, part);
             assert_int_not_equal(peer->pull.request, part.request);
         }
-        peer->pull.brought = true;
+        if (why == LONG_AGO) {
+            peer->pull.open = false;
+            pass(n1, STORY_HOUR_MS);
+            OK(pull_begin(n1, peer->number, needs, 2, NULL, 0));
+        }
+        send_two_windows(peer, (struct wire_part){.has_request = true,
+                                                  .request = peer->pull.request,
+                                                  .count = 9,
+                                                  .has_introduction = true});
         OK(pull_begin(n1, peer_of(n1, n3)->number, &needs[1], 1, NULL, 0));
-        assert_true(peer_of(n1, n3)->pull.open);
+        assert_int_equal(peer_of(n1, n3)->pull.open, why < JUST_BEGUN);
     }
 }
 

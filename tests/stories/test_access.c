@@ -589,6 +589,27 @@ static void slow_reader_fetches_each_event_once(struct story *story)
     }
 }
 
+/* The source sends one author after another, and each takes longer than it is trusted at first. */
+static void slow_reader_fetches_several_authors_once(struct story *story)
+{
+    enum { AUTHORS = 3, SIZE = 600000 };
+    static const uint8_t payload[SIZE];
+    struct world *world = begin(story, NODES, &access_profiles[ACCESS_2G]);
+    uint64_t needed = site_needed(AUTHORS, SIZE);
+    uint64_t before;
+
+    world_stop(world, SITE);
+    for (unsigned i = 0; i < AUTHORS; i++)
+        assert_true(world_publish(world, i, payload, sizeof(payload)));
+    world_run(world, STORY_MINUTE_MS);
+    before = virtual_network_down(world_network(world), SITE).bytes;
+    world_start(world, SITE);
+    assert_true(world_run_until(world, world_agrees, 10 * STORY_MINUTE_MS));
+    assert_in_range(virtual_network_down(world_network(world), SITE).bytes - before, needed,
+                    needed * 3 / 2);
+    story_end(story);
+}
+
 static void large_events_cross_an_awful_link_about_once(struct story *story)
 {
     struct world *world = begin(story, NODES, &access_profiles[ACCESS_AWFUL]);
@@ -776,6 +797,7 @@ SITE_STORY(answer_that_does_not_flow_is_cut)
 SITE_STORY(slow_reader_fetches_each_event_once)
 SITE_STORY(large_events_cross_an_awful_link_about_once)
 SITE_STORY(trickling_source_is_overtaken)
+SITE_STORY(slow_reader_fetches_several_authors_once)
 SITE_STORY(source_that_goes_on_is_trusted_again)
 SITE_STORY(large_runs_wait_for_a_lost_part)
 SITE_STORY(acks_fit_a_narrow_uplink)
@@ -822,6 +844,7 @@ int main(void)
         STORY_TEST(slow_reader_fetches_each_event_once),
         STORY_TEST(large_events_cross_an_awful_link_about_once),
         STORY_TEST(trickling_source_is_overtaken),
+        STORY_TEST(slow_reader_fetches_several_authors_once),
         STORY_TEST(source_that_goes_on_is_trusted_again),
         STORY_TEST(large_runs_wait_for_a_lost_part),
         STORY_TEST(acks_fit_a_narrow_uplink),
