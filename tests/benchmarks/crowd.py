@@ -90,7 +90,7 @@ class Crowd(Cluster):
 class GossipCrowd(Crowd, Gossip):
     met = r"event=peer-alive.* node=n(\d+)"
     lost = r"event=peer-silent.* node=n(\d+)"
-    stopped = r"event=peer-stopped.* node=n(\d+)"
+    stopped = r"event=peer-(?:stopped|silent).* node=n(\d+)"  # Builds before 0.6.0 say no goodbye.
     node_options: tuple[str, ...] = ()
 
     def __init__(self, programs: Path, directory: Path, count: int) -> None:
