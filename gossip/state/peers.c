@@ -451,9 +451,9 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     /* Its store may have been set back. */
     peer_forget_holdings(peer);
     free(peer->spread.ids);
-    peer->spread =
-        /* The new process has told us nothing yet, and we have told it nothing. */
-        (struct spread_peer){0};
+    /* The new process has told us nothing yet. But it may have got a list that we sent to the old
+     * one, so we tell it again. No set of peers has this number. */
+    peer->spread = (struct spread_peer){.told = peer->spread.told == 0 ? 0 : UINT64_MAX};
     replay_reset(&peer->rings->window, counter);
     return GOSSIP_OK;
 }

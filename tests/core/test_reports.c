@@ -566,6 +566,23 @@ GUARD(list_that_only_a_repeat_has_told_is_corrected)
     assert_true(presence_peer_hears(&peer_of(n2, n1)->spread, n3->identity->node));
 }
 
+/* A list that was meant for the old process of n2 may have reached the new one. */
+GUARD(list_is_corrected_after_a_restart_of_its_receiver)
+{
+    for (int was_told = 0; is_case(was_told, 2); was_told++) {
+        struct peer *told;
+
+        halt(3);
+        told = peer_of(n1, n2);
+        told->spread.told = was_told;
+        OK(peer_set_boot(told, told->boot_id + 1, 0));
+        node_hearing_changed(n1);
+        pass(n1, STORY_MINUTE_MS);
+        OK(spread_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), was_told);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -590,6 +607,7 @@ int main(void)
         GUARD_TEST(question_is_passed_on_with_fewer_hops_and_never_back),
         GUARD_TEST(neighbour_with_old_news_is_asked_too),
         GUARD_TEST(list_that_only_a_repeat_has_told_is_corrected),
+        GUARD_TEST(list_is_corrected_after_a_restart_of_its_receiver),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
