@@ -167,6 +167,9 @@ static struct checker_request *find_requests(const struct world_node *node, size
          i++, waiting = waiting->next) {
         const struct gossip_result *result = &node->gossip->node->batch.results[i];
 
+        /* Other writes overtake a conditional one that waits. */
+        if (i > 0 && result->ticket < result[-1].ticket)
+            asked = node->asked_first;
         while (asked != NULL && asked->ticket < result->ticket)
             asked = asked->next;
         if (result->error != GOSSIP_OK || result->repeated)
