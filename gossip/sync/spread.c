@@ -159,9 +159,11 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
     if (!wire_decode_spread(&node->arena, message.data, message.size, &spread))
         return GOSSIP_DATAGRAM_MALFORMED;
     ids = spread.hears.data != NULL ? &spread.hears : &spread.misses;
-    if (ids->data != NULL) {
+    /* A list that a newer one has overtaken would stay until the next change. */
+    if (ids->data != NULL && node->step.box_counter > peer->counter) {
         if (peer->ids == NULL && (peer->ids = calloc(GOSSIP_SPREAD_IDS, GOSSIP_ID_SIZE)) == NULL)
             return no_room(GOSSIP_ERR_NOMEM, ret_error);
+        peer->counter = node->step.box_counter;
         peer->hears_only = ids == &spread.hears;
         peer->id_count = ids->size / GOSSIP_ID_SIZE;
         memcpy(peer->ids, ids->data, ids->size);

@@ -6,6 +6,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/reports.h"
@@ -583,6 +584,21 @@ GUARD(list_is_corrected_after_a_restart_of_its_receiver)
     }
 }
 
+GUARD(late_list_does_not_replace_a_newer_one)
+{
+    const struct wire_spread all = {.misses = {zeros, 0}};
+    uint8_t spread[64];
+
+    halt(3);
+    OK(node_send(
+        n2, peer_of(n2, n1)->number, MESSAGE_SPREAD, spread,
+        wire_encode_spread(&(struct wire_spread){.misses = {n3->identity->node, GOSSIP_ID_SIZE}},
+                           spread, sizeof(spread))));
+    tell(n2, n1, MESSAGE_SPREAD, spread, wire_encode_spread(&all, spread, sizeof(spread)));
+    assert_int_equal(carry(n2, n1, MESSAGE_SPREAD), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_true(presence_peer_hears(&peer_of(n1, n2)->spread, n3->identity->node));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -607,6 +623,7 @@ int main(void)
         GUARD_TEST(question_is_passed_on_with_fewer_hops_and_never_back),
         GUARD_TEST(neighbour_with_old_news_is_asked_too),
         GUARD_TEST(list_that_only_a_repeat_has_told_is_corrected),
+        GUARD_TEST(late_list_does_not_replace_a_newer_one),
         GUARD_TEST(list_is_corrected_after_a_restart_of_its_receiver),
     };
 
