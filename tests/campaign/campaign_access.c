@@ -108,11 +108,16 @@ static bool write_event(struct campaign *campaign, unsigned node)
 static void await_agreement(struct campaign *campaign, unsigned site, const char *work)
 {
     struct world *world = campaign->world;
+    uint64_t bytes = site_needed(SKIPPED_EVENTS + COUNTED_EVENTS, EVENT_SIZE) * (world->count - 1);
+    /* One node may have to send every copy, and --rate-max can forbid that in the usual time. */
+    uint64_t bound_ms =
+        PATIENCE_MS +
+        (world->options.rate_max == 0 ? 0 : bytes * SECOND_MS / world->options.rate_max);
 
-    if (!world_run_until(world, world_agrees, PATIENCE_MS) && world_is_sound(world))
+    if (!world_run_until(world, world_agrees, bound_ms) && world_is_sound(world))
         checker_report(world->checker, INVARIANT_AGREEMENT,
-                       "%d s after %s on the line of n%u, the nodes do not agree",
-                       PATIENCE_MS / SECOND_MS, work, site + 1);
+                       "%" PRIu64 " s after %s on the line of n%u, the nodes do not agree",
+                       bound_ms / SECOND_MS, work, site + 1);
 }
 
 /* What the exchanges since that time may have cost. The node begins some, and answers as many. */
