@@ -298,12 +298,31 @@ static unsigned patience_factor(const struct gossip_node *node)
     return drains || is_very_slow(node) ? SLOW_FACTOR : 1;
 }
 
+static uint64_t failures_allowed(const struct gossip_node *node)
+{
+    return (uint64_t)FAILURES_MAX * (is_very_slow(node) ? SLOW_FACTOR : 1);
+}
+
+/* A writer with GOSSIP_SINGLE_COPY never pauses, and each new forwarder begins its run anew. So
+ * after many failures each gets twice as long as the last, or a long run would never arrive. The
+ * writer withholds nothing meanwhile. */
+static unsigned strikes_allowed(const struct gossip_node *node)
+{
+    uint64_t failures = node->forwarding.failures;
+    unsigned strikes = STRIKES_MAX * patience_factor(node);
+
+    if ((node->options.flags & GOSSIP_SINGLE_COPY) == 0 || !node->forwarding.is_released ||
+        failures <= failures_allowed(node))
+        return strikes;
+    return strikes << least(failures - failures_allowed(node), PAUSE_DOUBLINGS);
+}
+
 static void replace(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
     struct peer *peer = node->peers.items[forwarding->forwarder];
     uint64_t failures = ++forwarding->failures;
-    uint64_t allowed = (uint64_t)FAILURES_MAX * (is_very_slow(node) ? SLOW_FACTOR : 1);
+    uint64_t allowed = failures_allowed(node);
 
     peer->spread.forward.failed_ms = node->now_ms;
     if (failures >= allowed && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
@@ -474,7 +493,7 @@ static void judge(struct gossip_node *node)
     struct forwarding *forwarding = &node->forwarding;
     struct forward_watch *watch = &forwarding->watch;
     struct peer *monitor = node->peers.items[forwarding->monitor];
-    unsigned strikes_max = STRIKES_MAX * patience_factor(node);
+    unsigned strikes_max = strikes_allowed(node);
 
     /* If the monitor lacks events, we cannot tell which of the two is at fault. */
     if (watch->monitor_strikes >= strikes_max || watch->monitor_misses >= strikes_max)
