@@ -192,8 +192,7 @@ static unsigned read_once(struct gossip *gossip, enum reading reading)
 static void first_read_says_that_values_lack(struct story *story)
 {
     for (enum reading reading = 0; reading < READINGS; reading++) {
-        struct world *world =
-            story_begin_with(story, 1, &(struct world_options){.nodes_max = 2, .unchecked = true});
+        struct world *world = story_begin_with(story, 1, &(struct world_options){.nodes_max = 2});
 
         fill(world, 0);
         world_isolate(world, world_add(world));
