@@ -13,6 +13,7 @@
 #include "gossip/gossip.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
+#include "store/base/new_file.h"
 #include "store/base/owner.h"
 
 enum { CURSOR_MAX = 1 << 20 };
@@ -71,21 +72,6 @@ enum exit_code cursor_file_read(const char *path, struct text *ret_cursor)
     return EXIT_OK;
 }
 
-static bool write_all(int file, const char *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t count = write(file, data, size);
-
-        if (count < 0 && errno == EINTR)
-            continue;
-        if (count < 0)
-            return false;
-        data += count;
-        size -= (size_t)count;
-    }
-    return true;
-}
-
 static bool sync_directory(const char *path)
 {
     char *copy = strdup(path);
@@ -109,7 +95,7 @@ static enum exit_code replace(const char *path, const char *beside, const struct
 
     if (file < 0)
         return complain_of_writing(beside);
-    if (!write_all(file, line->data, line->size) || fsync(file) < 0)
+    if (!new_file_fill(file, line->data, line->size) || fsync(file) < 0)
         code = complain_of_writing(beside);
     if (close(file) < 0 && code == EXIT_OK)
         code = complain_of_writing(beside);

@@ -44,7 +44,7 @@ bool new_file_rename(int at, const char *from, const char *to)
     return errno == ENOENT && renameat(at, from, at, to) == 0;
 }
 
-static bool write_all(int descriptor, const char *data, size_t size)
+bool new_file_fill(int descriptor, const char *data, size_t size)
 {
     while (size > 0) {
         ssize_t written = write(descriptor, data, size);
@@ -75,7 +75,7 @@ static const char *write_file(int at, struct owner owner, const char *name, cons
     if (file < 0)
         return "cannot create";
     /* The umask may have removed rights that the owner needs. */
-    written = fchmod(file, 0600) == 0 && write_all(file, data, size) && fsync(file) == 0;
+    written = fchmod(file, 0600) == 0 && new_file_fill(file, data, size) && fsync(file) == 0;
     if (close(file) == 0 && written &&
         (replaces ? renameat(at, temporary, at, name) == 0
                   : new_file_rename(at, temporary, name)) &&

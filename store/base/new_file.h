@@ -10,6 +10,9 @@
 /* Creates a file that must not exist. Returns what open() returns. */
 int new_file_create(int at, struct owner owner, const char *name);
 
+/* Writes all of data[size] to an open file. On failure returns false, see errno. */
+bool new_file_fill(int descriptor, const char *data, size_t size);
+
 /* Renames a file, but never replaces another one. On failure returns false, see errno. */
 bool new_file_rename(int at, const char *from, const char *to);
 
