@@ -97,7 +97,7 @@ struct author {
     uint64_t requested;   /* Its writer has asked us to push the events up to here: forward.c. */
     uint32_t asked_peer;  /* The peer that was last asked for its events. */
     uint64_t asked_until; /* Ask no other peer before then. */
-    uint64_t left_out_ms; /* Since when that peer has left it out of its answers; 0: not. */
+    uint64_t left_out_ms; /* Since when the answers of asked_peer lack this author, or 0. */
     uint64_t named;       /* Its last event that an event of another key had seen. */
     /* Until then we assume that it tells its events only to some nodes: see spread.c. */
     uint64_t selective_until;

@@ -452,7 +452,7 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer_forget_holdings(peer);
     free(peer->spread.ids);
     /* The new process has told us nothing yet. But it may have got a list that we sent to the old
-     * one, so we tell it again. No set of peers has this number. */
+     * one, so we send our list again: UINT64_MAX matches no list. */
     peer->spread = (struct spread_peer){.told = peer->spread.told == 0 ? 0 : UINT64_MAX};
     replay_reset(&peer->rings->window, counter);
     return GOSSIP_OK;

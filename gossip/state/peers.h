@@ -230,7 +230,7 @@ struct spread_peer {
     /* What the peer has told us. */
     uint8_t *ids; /* Room for GOSSIP_SPREAD_IDS, or NULL. */
     size_t id_count;
-    uint64_t counter; /* Of the box that brought them. */
+    uint64_t counter; /* Counter of the box that brought ids. */
     bool hears_only; /* True: the peer hears only the nodes in ids. False: it hears all but them. */
     uint8_t pruned[GOSSIP_SPREAD_AUTHORS / 8]; /* One bit for each author, by number. */
 

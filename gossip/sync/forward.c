@@ -303,9 +303,9 @@ static uint64_t failures_allowed(const struct gossip_node *node)
     return (uint64_t)FAILURES_MAX * (is_very_slow(node) ? SLOW_FACTOR : 1);
 }
 
-/* A writer with GOSSIP_SINGLE_COPY never pauses, and each new forwarder begins its run anew. So
- * after many failures each gets twice as long as the last, or a long run would never arrive. The
- * writer withholds nothing meanwhile. */
+/* A writer with GOSSIP_SINGLE_COPY always uses a forwarder, and each new one fetches the run from
+ * its first byte. So after many failures, each forwarder gets twice the time of the one before.
+ * Otherwise a long run would never arrive. Meanwhile the writer withholds nothing from others. */
 static unsigned strikes_allowed(const struct gossip_node *node)
 {
     uint64_t failures = node->forwarding.failures;

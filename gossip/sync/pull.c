@@ -206,7 +206,8 @@ static uint64_t trust_end(const struct gossip_node *node, const struct peer *pee
     return want->proven_ms + race_trust_ms(node, peer);
 }
 
-/* The author's trust lasts as long as that of the whole pull. */
+/* From now on we trust the peer for this author as long as for the whole pull. With is_first_only,
+ * that happens only if nothing of the author has come yet. */
 static void renew_trust(struct pull *pull, const uint8_t *author, bool is_first_only)
 {
     for (size_t i = 0; i < pull->want_count; i++) {

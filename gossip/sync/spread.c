@@ -159,7 +159,7 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
     if (!wire_decode_spread(&node->arena, message.data, message.size, &spread))
         return GOSSIP_DATAGRAM_MALFORMED;
     ids = spread.hears.data != NULL ? &spread.hears : &spread.misses;
-    /* A list that a newer one has overtaken would stay until the next change. */
+    /* We ignore a list that arrives after a newer one, since nothing would correct it. */
     if (ids->data != NULL && node->step.box_counter > peer->counter) {
         if (peer->ids == NULL && (peer->ids = calloc(GOSSIP_SPREAD_IDS, GOSSIP_ID_SIZE)) == NULL)
             return no_room(GOSSIP_ERR_NOMEM, ret_error);
