@@ -48,9 +48,11 @@ int gossip_resume(struct gossip *gossip, const char *cursor);
  * condition is no lock: two nodes can both succeed, and the key then has a conflict.
  *
  * A new or restarted node may lack values that its peers have. A conditional write then waits for
- * them, and so do your later publications. The result is NOT_FOUND when timeout_ms is over, or,
- * without one, when nothing has arrived for a minute. A node that no peer has answered for
- * options.alone_after_ms judges by what it has, with GOSSIP_NOTICE_INCOMPLETE if it lacks values.
+ * them, and so do the later publications of its client, and those of its key. The result is
+ * NOT_FOUND when timeout_ms is over, or, without one, when nothing has arrived for a minute. While
+ * a node that has just started waits for its first peer, timeout_ms runs only with complete or
+ * GOSSIP_NEVER. A node that no peer has answered for options.alone_after_ms judges by what it has,
+ * with GOSSIP_NOTICE_INCOMPLETE if it lacks values.
  */
 enum gossip_condition {
     GOSSIP_ALWAYS,
@@ -97,6 +99,10 @@ struct gossip_publication {
     /* Unless 0, the condition is never judged while the node lacks its values, even if it is cut
      * off. It needs a condition. */
     uint64_t complete;
+    /* Any number for the thread or request that asks. While a condition waits for the node's
+     * values, the publications of other clients pass it, unless they have its key. So do their
+     * results. */
+    uint64_t client;
 };
 
 /*
@@ -119,6 +125,10 @@ struct gossip_publication {
  */
 int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *publication,
                         uint64_t *ret_ticket);
+
+/* Takes a conditional publication back if it still waits while the node lacks its values. Its
+ * result is then NOT_FOUND, and is there at once. Returns whether it did that. Cannot fail. */
+bool gossip_withdraw(struct gossip *gossip, uint64_t ticket);
 
 /* ---- Reading. ---- */
 

@@ -73,6 +73,12 @@ enum { GOSSIP_SHORT_KEY_SIZE = 16 };
  * forgery. */
 uint64_t gossip_short_hash(const uint8_t key[GOSSIP_SHORT_KEY_SIZE], const void *data, size_t size);
 
+/* The same without a key, for a table in which collisions cost only time. */
+static inline uint64_t gossip_table_hash(const void *data, size_t size)
+{
+    return gossip_short_hash((const uint8_t[GOSSIP_SHORT_KEY_SIZE]){0}, data, size);
+}
+
 /* Memory for secrets: locked if the system allows it, and wiped when freed. NULL without memory;
  * NULL may be freed. */
 void *gossip_secret_alloc(size_t size);

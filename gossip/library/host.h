@@ -49,6 +49,9 @@ int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
  * wait while the conditions of others wait for the node's values. */
 void host_begin_request(struct gossip *gossip);
 
+/* Like gossip_withdraw(), for count publications from ticket on. */
+bool conditions_withdraw(struct gossip *gossip, uint64_t ticket, size_t count);
+
 /* Whether the result that was popped last comes of a condition that the node has judged while it
  * lacked its values. */
 bool host_was_incomplete(const struct gossip *gossip);

@@ -118,7 +118,7 @@ class _Part:
         self.set(error)
 
 
-def _call_each(call: Callable[[Any, Any], None], reply: Reply[list[Any]], arguments: list[Any]) -> None:
+def call_each(call: Callable[[Any, Any], None], reply: Reply[list[Any]], arguments: list[Any]) -> None:
     results: dict[int, Any] = {}
     for index, argument in enumerate(arguments):
         call(_Part(reply, results, index, len(arguments)), argument)
@@ -160,10 +160,10 @@ class Driver(ABC):
 
     def write_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
         """writes is one list of puts_of() or deletes_of()."""
-        _call_each(self.write, reply, writes)
+        call_each(self.write, reply, writes)
 
     def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:
-        _call_each(lambda part, key: self.get(part, key, complete), reply, keys)
+        call_each(lambda part, key: self.get(part, key, complete), reply, keys)
 
     def view(self, reply: Reply[None], copy: Copy) -> None:
         self.keep(copy)

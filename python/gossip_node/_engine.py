@@ -13,7 +13,7 @@ from . import _library as c
 from . import _system
 from ._clock import Clock
 from ._data import Batch, Event, Value, Version, time_of
-from ._driver import Driver, Reading, Request, Write
+from ._driver import Driver, Reading, Request, Write, call_each
 from ._errors import Error, Invalid, Limit, NotFound, Pruned, Stale, Unconfirmed, check, of_code, unconfirmed
 from ._handover import Copy, Feed, Reply
 
@@ -48,7 +48,9 @@ class Engine(Driver):
         super().__init__()
         self.now = now
         self.is_behind = False  # A slice was too short: settle again without a wait.
-        self._unsent: deque[tuple[Reply[str], Write]] = deque()
+        self._unsent: deque[tuple[Reply[str], Write, int]] = deque()
+        self._calls = 0  # Each call that writes is a client, so that it waits for no other's condition.
+        self._conditions: dict[int, Reply[str]] = {}  # By ticket.
         self._tickets: dict[int, tuple[Reply[str], Write]] = {}
         self._waits: list[tuple[Reply[bool], bytes, float]] = []
         self._views: list[_View] = []
@@ -70,6 +72,7 @@ class Engine(Driver):
         self._lacks = None
         self._retry_gets()
         self._views = [view for view in self._views if self._advance(view)]
+        self._withdraw_abandoned()
         self._pop_results()
         self._waits = [wait for wait in self._waits if self._goes_on(*wait)]
         self._readers = [reader for reader in self._readers if self._serve(reader)]
@@ -77,7 +80,7 @@ class Engine(Driver):
 
     def give_up(self, error: Exception) -> None:
         super().give_up(error)
-        for reply, _ in [*self._tickets.values(), *self._unsent]:
+        for reply, *_ in [*self._tickets.values(), *self._unsent]:
             reply.fail(error)
         for waiter, _, _ in self._waits:
             waiter.fail(error)
@@ -86,6 +89,7 @@ class Engine(Driver):
         for reader in self._readers:
             reader.feed.fail(error)
         self._tickets.clear()
+        self._conditions.clear()
         self._unsent.clear()
         self._waits.clear()
 
@@ -106,10 +110,18 @@ class Engine(Driver):
     # Writing.
 
     def write(self, reply: Reply[str], write: Write) -> None:
-        if self._unsent or not self._send(reply, write):
-            self._unsent.append((reply, write))
+        self._calls += 1
+        self._add_to_call(reply, write)
 
-    def _send(self, reply: Reply[str], write: Write) -> bool:
+    def write_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
+        self._calls += 1
+        call_each(self._add_to_call, reply, writes)
+
+    def _add_to_call(self, reply: Reply[str], write: Write) -> None:
+        if self._unsent or not self._send(reply, write, self._calls):
+            self._unsent.append((reply, write, self._calls))
+
+    def _send(self, reply: Reply[str], write: Write, client: int) -> bool:
         """False: the node may have room for it after the next commit."""
         if reply.is_abandoned:
             return True
@@ -120,15 +132,23 @@ class Engine(Driver):
         publication = c.gossip_publication(
             ctypes.sizeof(c.gossip_publication), data, len(data or b""), once, len(once or b""),
             None, key, data is None, context, ttl_ms, False, received_by, write.limit_ms,
-            condition if write.is_conditional else 0, write.complete)
+            condition if write.is_conditional else 0, write.complete, client)
         result = self.library.publish_with(self.node, publication, ticket)
         if result >= 0:
             self._tickets[ticket.value] = reply, write
+            if write.is_conditional:
+                self._conditions[ticket.value] = reply
         elif result == Limit.code and any(not sent.received_by for _, sent in self._tickets.values()):
             return False
         else:
             reply.fail(of_code(result, str(write)))
         return True
+
+    def _withdraw_abandoned(self) -> None:
+        """A condition that nobody waits for would still hold back the later writes of its key."""
+        for ticket, reply in self._conditions.items():
+            if reply.is_abandoned and self.library.withdraw(self.node, ticket):
+                self.is_behind = True
 
     def _pop_results(self) -> None:
         result = c.gossip_result()
@@ -148,6 +168,7 @@ class Engine(Driver):
             else:
                 self.answer_once_shown(reply, f"{self._name(dot.author)}:{dot.seq}", write.key)
             del self._tickets[result.ticket]
+            self._conditions.pop(result.ticket, None)
         while self._unsent and self._send(*self._unsent[0]):
             self._unsent.popleft()
 

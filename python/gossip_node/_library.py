@@ -39,7 +39,7 @@ class gossip_publication(Structure):
                 ("once", c_char_p), ("once_size", c_size_t), ("seen", c_char_p), ("key", c_char_p),
                 ("deletes", c_bool), ("context", c_char_p), ("ttl_ms", c_uint64),
                 ("fails_over", c_bool), ("received_by", c_uint64), ("timeout_ms", c_uint64),
-                ("condition", c_uint64), ("complete", c_uint64)]
+                ("condition", c_uint64), ("complete", c_uint64), ("client", c_uint64)]
 
 
 class gossip_health(Structure):
@@ -150,6 +150,7 @@ CORE: Functions = {
     "view_next": (SLOW, c_int, c_void_p, POINTER(gossip_change)),
     "view_open": (SLOW, c_int, c_void_p, c_char_p, c_char_p, _RET),
     "view_skip_renewals": (QUICK, None, c_void_p),
+    "withdraw": (QUICK, c_bool, c_void_p, c_uint64),
 }
 
 SERVER: Functions = {

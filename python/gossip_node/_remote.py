@@ -5,6 +5,7 @@ Each call is a job: a generator that yields what it waits for.
 
 import base64
 import contextlib
+import itertools
 import json
 import logging
 import math
@@ -32,7 +33,10 @@ from ._options import Path
 from ._place import Place
 from ._worker import CATCH_UP_S, STALL_S, Threaded, poll_timeout_ms
 
-CONNECTIONS_MAX = 128  # For short requests, and as many for writes that wait for copies.
+# Requests wait for a connection in one of three queues, so that those that may take long leave room
+# for the others: short ones, those that wait for copies or values, and conditional writes.
+SHORT, SLOW, CONDITIONAL = QUEUES = range(3)
+CONNECTIONS_MAX = 128  # For each queue.
 # A connection is kept no longer than this without a request, and not kept again at this age. All
 # workers share the places of a socket, and the node turns callers away if none gets free for 2 s.
 KEEP_S = 0.3
@@ -52,7 +56,8 @@ class _Job:
     receiver: Receiver
     steps: Steps[None]
     is_over: Callable[[], bool]
-    queue: "deque[_Job] | None" = None  # Where it has waited for a connection.
+    queue: int | None = None  # Where it has waited for a connection.
+    number: int = 0  # The order in which queued jobs have come.
     wait: Wait = Wait(until=0)
 
 
@@ -157,7 +162,8 @@ class Remote(Threaded):
         self._readers: list[_Reader] = []
         self._links: weakref.WeakSet[Link] = weakref.WeakSet()
         self._jobs: list[_Job] = []
-        self._queues: tuple[deque[_Job], deque[_Job]] = deque(), deque()
+        self._queues: list[deque[_Job]] = [deque() for _ in QUEUES]
+        self._numbers = itertools.count()
         self._idle: deque[tuple[float, Link]] = deque()
         self._ready: dict[int, int] = {}
         self._placing = 0  # Readers that ask what "now" is. Later writes wait for them.
@@ -166,19 +172,17 @@ class Remote(Threaded):
 
     # Jobs.
 
-    def _queue(self, reply: Reply[Any], steps: Steps[None], is_slow: bool = False) -> None:
-        queue = self._queues[is_slow]
-        queue.append(_Job(reply, steps, lambda: reply.is_abandoned, queue))
-        if is_slow and not self._is_watching:
+    def _queue(self, reply: Reply[Any], steps: Steps[None], queue: int = SHORT) -> None:
+        self._queues[queue].append(_Job(reply, steps, lambda: reply.is_abandoned, queue, next(self._numbers)))
+        if queue == SLOW and not self._is_watching:
             self._is_watching = True
             self._jobs.append(_Job(Feed(), self._watch_node(), never))
 
     def _watch_node(self) -> Steps[None]:
         """While writes wait for copies, asks whether the node lives. A refusal shows that too."""
-        slow = self._queues[True]
         try:
             yield Wait(until=time.monotonic() + PROBE_S)
-            while slow or any(job.queue is slow for job in self._jobs):
+            while self._queues[SLOW] or any(job.queue == SLOW for job in self._jobs):
                 self.probed_since = time.monotonic()
                 with contextlib.suppress(Error):  # The writes notice a node that is away.
                     link = yield from self._begin("ask the node", "GET", "/healthz")
@@ -208,16 +212,20 @@ class Remote(Threaded):
         while self._idle and self._idle[0][0] + KEEP_S <= now:
             self._idle.popleft()[1].close()
         self._jobs = [job for job in self._jobs if self._step(job, now)]
-        for queue in self._queues:
-            room = CONNECTIONS_MAX - sum(job.queue is queue for job in self._jobs)
-            while queue and room > 0 and not self._placing:
-                job = queue.popleft()
-                if self._step(job, now):
-                    self._jobs.append(job)
-                    room -= 1
+        self._begin_queued(now)
         self.release()
         if is_read:
             self._judge_views(now)
+
+    def _begin_queued(self, now: float) -> None:
+        """Jobs begin in the order in which they have come, unless their queue has no connection left."""
+        rooms = [CONNECTIONS_MAX - sum(job.queue == queue for job in self._jobs) for queue in QUEUES]
+        while not self._placing and (heads := [(jobs[0].number, queue) for queue, jobs in enumerate(self._queues)
+                                               if jobs and rooms[queue] > 0]):
+            queue = min(heads)[1]
+            if self._step(job := self._queues[queue].popleft(), now):
+                self._jobs.append(job)
+                rooms[queue] -= 1
 
     def _check_views(self, now: float) -> None:
         def probe() -> Steps[None]:
@@ -266,7 +274,7 @@ class Remote(Threaded):
 
     def give_up(self, error: Exception) -> None:
         super().give_up(error)
-        for job in [*self._jobs, *self._queues[0], *self._queues[1]]:
+        for job in list(itertools.chain(self._jobs, *self._queues)):
             job.receiver.fail(error)
             job.steps.close()
         self._jobs.clear()
@@ -283,12 +291,12 @@ class Remote(Threaded):
                      "with a once key")
         for link in list(self._links):
             link.close()
-        for job in [*self._jobs, *self._queues[0], *self._queues[1]]:
+        for job in list(itertools.chain(self._jobs, *self._queues)):
             if not isinstance(job.receiver, (Copy, Feed)):
                 job.receiver.fail(error)
             with contextlib.suppress(ValueError):  # It was running.
                 job.steps.close()
-        self._jobs, self._queues, self._idle, self._ready = [], (deque(), deque()), deque(), {}
+        self._jobs, self._queues, self._idle, self._ready = [], [deque() for _ in QUEUES], deque(), {}
         self.fresh_until = self._turned = -math.inf
         self.probed_since = math.inf
         self.is_read = self._is_probing = self._is_watching = False
@@ -452,7 +460,7 @@ class Remote(Threaded):
             else:
                 self.answer_once_shown(reply, dot, write.key)
 
-        self._queue(reply, steps(), write.received_by > 0)
+        self._queue(reply, steps(), SLOW if write.received_by else CONDITIONAL if write.is_conditional else SHORT)
 
     def _read(self, reply: Reply[Any], fetch: Callable[[], Steps[tuple[Any, bool | None]]], complete: bool) -> None:
         """fetch returns the result, and what the node says of its values."""
@@ -465,7 +473,7 @@ class Remote(Threaded):
                     raise Old("cannot read: the node is too old for complete=True; start it with this version")
                 yield Wait(until=time.monotonic() + RETRY_S)
 
-        self._queue(reply, steps(), complete)
+        self._queue(reply, steps(), SLOW if complete else SHORT)
 
     def get(self, reply: Reply[Reading], key: bytes, complete: bool) -> None:
         def fetch() -> Steps[tuple[Reading, bool | None]]:
@@ -507,7 +515,7 @@ class Remote(Threaded):
 
         if len(writes) == 1:  # With escapes, it may be too large for a body.
             return super().write_many(reply, writes)
-        self._queue(reply, steps(writes[0]), writes[0].received_by > 0)
+        self._queue(reply, steps(writes[0]), SLOW if writes[0].received_by else SHORT)
 
     def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:
         def fetch() -> Steps[tuple[list[Reading], bool | None]]:

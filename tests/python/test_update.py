@@ -228,3 +228,66 @@ def test_pruned_names_the_argument_of_python(place, node):
     gossip("prune", "--dir", place.folder / "n1", "--older-than", "0s")
     with pytest.raises(gossip_node.Pruned, match="accept_loss=True"):
         next(node.events(token))
+
+
+@contextlib.asynccontextmanager
+async def node_without_values(place):
+    """n2 of aio, which may write but never gets its values."""
+    with gossip_node.Node(place.folder / "n1", name="n1", founds=True, **QUICK) as first:
+        gossip("join", first.invite(), "--dir", place.folder / "n2", "--name", "n2")
+    if place.is_remote:
+        (place.folder / "shared").mkdir()
+        place.serve("n2", writers=place.folder / "shared")
+    async with (await gossip_node.aio.connect(place.folder / "shared") if place.is_remote
+                else gossip_node.aio.Node(place.folder / "n2", **QUICK)) as node:
+        await node.publish(b"")
+        yield node
+
+
+async def begun(call):
+    task = asyncio.ensure_future(call)
+    await asyncio.sleep(0)
+    return task
+
+
+@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
+def test_a_condition_holds_back_only_its_key(place):
+    async def main():
+        async with node_without_values(place) as node:
+            waiting = await begun(node.put("k", b"default", if_absent=True, complete=True))
+            same_key = await begun(node.put_many({"k": b"1", "marker": b"1"}))
+            same_marker = await begun(node.put("marker", b"2"))
+            assert [await node.publish(b""), await node.put("other", b"")] == ["n2:2", "n2:3"]
+            with pytest.raises(gossip_node.TimedOut, match="Nothing was written"):
+                await node.put("k", b"", if_absent=True, timeout=0.01)
+            assert not (waiting.done() or same_key.done() or same_marker.done())
+            waiting.cancel()
+            assert (await same_key, await same_marker) == (["n2:4", "n2:5"], "n2:6")
+
+    place.loop.run_until_complete(asyncio.wait_for(main(), PATIENCE / 2))
+
+
+@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
+def test_a_cancelled_update_holds_nothing_back(place):
+    async def main():
+        async with node_without_values(place) as node:
+            with pytest.raises(asyncio.TimeoutError):
+                await asyncio.wait_for(node.update("k", add_one, complete=True), 0.2)
+            assert await node.put("k", b"") == "n2:2"
+
+    place.loop.run_until_complete(asyncio.wait_for(main(), PATIENCE / 2))
+
+
+@pytest.mark.parametrize("place", ["node-aio", "connect-aio"], indirect=True)
+def test_reads_and_writes_pass_many_conditions(place):
+    async def main():
+        async with node_without_values(place) as node:
+            waiting = [await begun(node.put(f"seat/{i}", b"", if_absent=True, complete=True)) for i in range(400)]
+            for _ in range(3):
+                await node.put("k", b"v")
+                assert (await node.get("k")).data == b"v"
+            assert not any(task.done() for task in waiting)
+            for task in waiting:
+                task.cancel()
+
+    place.loop.run_until_complete(asyncio.wait_for(main(), PATIENCE / 2))

@@ -113,11 +113,9 @@ static void cut_off_node_ends_each_wait(struct story *story)
         int error;
         bool complete;
     } rows[] = {
-        {0, ALONE_MS, GOSSIP_OK, false},
-        {30000, ALONE_MS, GOSSIP_OK, false},
-        {2000, 2000, GOSSIP_ERR_NOT_FOUND, false},
-        {0, STALL_MS, GOSSIP_ERR_NOT_FOUND, true},
-        {90000, 90000, GOSSIP_ERR_NOT_FOUND, true},
+        {0, ALONE_MS, GOSSIP_OK, false},           {30000, ALONE_MS, GOSSIP_OK, false},
+        {2000, ALONE_MS, GOSSIP_OK, false},        {2000, 2000, GOSSIP_ERR_NOT_FOUND, true},
+        {0, STALL_MS, GOSSIP_ERR_NOT_FOUND, true}, {90000, 90000, GOSSIP_ERR_NOT_FOUND, true},
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -135,6 +133,34 @@ static void cut_off_node_ends_each_wait(struct story *story)
     }
 }
 LONG_STORY(cut_off_node_ends_each_wait, 2)
+
+/* A plain put waits out the start whatever its timeout, and so does a conditional one. */
+static void timeout_runs_only_while_values_come(struct story *story)
+{
+    struct world *world = begin(story, 600);
+
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = 20, .bandwidth = 1500, .queue_size = 4000});
+    set_default(world, NEW, STORY_KEY, false, 2000);
+    world_run(world, 1900);
+    assert_int_equal(results.count, 0);
+    assert_true(world_run_until(world, has_no_write_left, ALONE_MS));
+    assert_int_equal(results.errors[0], GOSSIP_ERR_NOT_FOUND);
+
+    virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 1});
+    assert_true(world_run_until(world, world_agrees, STORY_HOUR_MS));
+    world_run(world, ALONE_MS);
+    world_stop(world, OLD);
+    world_stop(world, NEW);
+    world_start(world, NEW);
+    set_default(world, NEW, "nobody's", false, 2000);
+    assert_true(world_run_until(world, has_no_write_left, STORY_MINUTE_MS));
+    assert_int_equal(results.errors[1], GOSSIP_OK);
+    world_start(world, OLD);
+    story_end(story);
+}
+LONG_STORY(timeout_runs_only_while_values_come, 2)
 
 static void count_notice(void *count, uint64_t time_ms, const char *line)
 {
@@ -264,9 +290,13 @@ static void test_ten_new_nodes_change_no_value(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(condition_waits_while_values_come), STORY_TEST(cut_off_node_ends_each_wait),
-        STORY_TEST(peer_dies_while_values_come),       STORY_TEST(restarted_node_waits),
-        STORY_TEST(cut_off_node_names_the_key),        STORY_TEST(first_read_says_that_values_lack),
+        STORY_TEST(condition_waits_while_values_come),
+        STORY_TEST(cut_off_node_ends_each_wait),
+        STORY_TEST(peer_dies_while_values_come),
+        STORY_TEST(restarted_node_waits),
+        STORY_TEST(cut_off_node_names_the_key),
+        STORY_TEST(first_read_says_that_values_lack),
+        STORY_TEST(timeout_runs_only_while_values_come),
         STORY_TEST(ten_new_nodes_change_no_value),
     };
 

@@ -129,6 +129,7 @@ static const struct symbol {
     SYMBOL(gossip_publish),
     SYMBOL(gossip_publish_once),
     SYMBOL(gossip_publish_with),
+    SYMBOL(gossip_withdraw),
     SYMBOL(gossip_reader_accept_loss),
     SYMBOL(gossip_reader_close),
     SYMBOL(gossip_reader_cursor),

@@ -47,13 +47,6 @@ void undo_forks_close(struct undo_forks *forks)
     free(forks);
 }
 
-static uint64_t hash_of(const void *key, size_t size)
-{
-    static const uint8_t secret[GOSSIP_SHORT_KEY_SIZE];
-
-    return gossip_short_hash(secret, key, size);
-}
-
 static int note_copied(struct undo_forks *forks, const uint8_t *original)
 {
     append_bytes(&forks->copied, original, LISTED_HASH_SIZE);
@@ -158,7 +151,7 @@ static int note_cut(struct undo_forks *forks, const struct frame *frame, const u
     if (writes == NULL)
         return GOSSIP_ERR_NOMEM;
     forks->writes = writes;
-    writes[forks->count].key = hash_of(key, size);
+    writes[forks->count].key = gossip_table_hash(key, size);
     memcpy(writes[forks->count++].original, issued_original(frame, hash), LISTED_HASH_SIZE);
     return GOSSIP_OK;
 }
@@ -246,7 +239,7 @@ int undo_forks_read(struct gossip_node *node, struct undo_forks *forks)
 
 bool undo_forks_hide(const struct undo_forks *forks, const char *key)
 {
-    const struct cut_write sought = {.key = hash_of(key, strlen(key))};
+    const struct cut_write sought = {.key = gossip_table_hash(key, strlen(key))};
 
     return forks->hides_all || (forks->count > 0 && bsearch(&sought, forks->writes, forks->count,
                                                             sizeof(sought), by_key) != NULL);

@@ -11,17 +11,19 @@
 struct publication;
 
 struct conditions {
-    uint64_t ticket;   /* The last one that conditions_sort() has seen. */
-    uint64_t due_ms;   /* When a wait may end by time. */
-    uint64_t progress; /* A number that changes while events or a floor arrive, */
-    uint64_t moved_ms; /* and when it last did. */
+    uint64_t ticket;    /* The last one that conditions_sort() has seen. */
+    uint64_t due_ms;    /* When a wait may end by time. */
+    uint64_t progress;  /* A number that changes while events or a floor arrive, */
+    uint64_t moved_ms;  /* and when it last did. */
+    bool is_paused;     /* The node has just started and has no peer, so timeouts do not run. */
+    uint64_t paused_ms; /* When that was last so. */
 };
 
 /* Whether publication must wait for the node's values. */
 bool conditions_hold_back(const struct gossip *gossip, const struct publication *publication);
 
 /* Call this before each batch. It moves the writes that must wait to the end of the queue, with the
- * later writes of their clients. */
+ * later writes of their clients and keys. */
 void conditions_sort(struct gossip *gossip);
 
 /* When to call that at the latest; UINT64_MAX: there is no need. */

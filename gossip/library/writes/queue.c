@@ -173,7 +173,7 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
     *publication =
         (struct publication){.requester = gossip->requester,
                              .share = gossip->share,
-                             .request = gossip->request,
+                             .client = gossip->request != 0 ? gossip->request : given->client,
                              .due_ms = UINT64_MAX,
                              .received_by = given->received_by,
                              .timeout_ms = given->timeout_ms > 0 ? given->timeout_ms : TIMEOUT_MS,

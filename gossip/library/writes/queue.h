@@ -21,8 +21,10 @@ struct publication {
     struct gossip_result result; /* Has its ticket from the start. */
     struct publish_terms *terms; /* NULL: a plain event. */
     enum requester requester;
-    unsigned share;                /* As of host_serve(). */
-    uint64_t request;              /* As of host_begin_request(); 0: it is the program's. */
+    unsigned share;  /* As of host_serve(). */
+    uint64_t client; /* As of host_begin_request(), or as the program has numbered it. */
+    /* Only conditions.c uses these, for its hash table of clients and keys. */
+    struct publication *same_slot[2];
     struct completion *completion; /* Of a post; else NULL. */
     uint64_t received_by;          /* As in struct gossip_publication. */
     bool follows_leaving; /* It was asked for after gossip_leave(), and so writes nothing. */
