@@ -14,10 +14,6 @@
 #include "cmd/server/node/process.h"
 #include "cmd/server/server.h"
 
-/* With --api, the connections of all sockets together can take the usual 1,024 descriptors, and
- * leave none for the store. */
-enum { DESCRIPTORS_WITH_API = 2048 };
-
 /* SIGHUP ends the node like SIGTERM, because its terminal has closed. */
 static int open_signals(struct gossip_server *server)
 {
@@ -81,8 +77,7 @@ static int serve(struct gossip_server *server)
 {
     int error;
 
-    if (server->options.api_text)
-        process_allow_descriptors(DESCRIPTORS_WITH_API);
+    process_allow_descriptors(HTTP_DESCRIPTORS);
     server->before_start = open_signals;
     error = server_start(server);
     if (error == GOSSIP_OK) {

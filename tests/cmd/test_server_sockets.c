@@ -193,6 +193,74 @@ static void test_verbs_pass_watchers(void **state)
     disperse();
 }
 
+static size_t count_answered(void)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < crowd_count; i++)
+        count += recv(crowd[i], answered, 12, MSG_DONTWAIT | MSG_PEEK) > 0;
+    return count;
+}
+
+/* A new node that nobody answers never gets its values. */
+static void start_without_values(rlim_t descriptors)
+{
+    struct gossip_cluster *cluster;
+    struct rlimit limit;
+
+    getrlimit(RLIMIT_NOFILE, &limit);
+    if (limit.rlim_max < HTTP_DESCRIPTORS)
+        skip();
+    if (gossip_cluster_create(gossip_system_time(), &cluster) < 0)
+        fail();
+    gossip_directory_create("b",
+                            &(struct gossip_new_node){.size = sizeof(struct gossip_new_node),
+                                                      .name = "b",
+                                                      .cluster = cluster},
+                            why, sizeof(why));
+    gossip_cluster_destroy(cluster);
+    limit.rlim_cur = descriptors;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(start("--dir b --writers w --join 127.0.0.1:9"), GOSSIP_OK);
+    assert_int_equal(ask("w", "PUT /v1/value?key=k"), 200);
+}
+
+static void gather_conditions(size_t count)
+{
+    for (; count > 0; count -= 10) {
+        gather("w", 10, "PUT /v1/value?key=seat&if=absent&complete=1", "", "");
+        pass(100);
+        pass(0);
+    }
+}
+
+static void test_conditions_take_no_place_from_others(void **state)
+{
+    (void)state;
+    start_without_values(HTTP_DESCRIPTORS);
+    gather_conditions(310);
+    assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k", "", 20), 200);
+    assert_int_equal(count_answered(), 0);
+    gather_conditions(40);
+    assert_int_equal(ask_within(dial("w"), "PUT /v1/value?key=k", "", 500), 200);
+    assert_in_range(count_answered(), 31, 32);
+    assert_int_equal(hear(dup(crowd[0])), 503);
+    assert_non_null(strstr(answered, "nothing was written"));
+    assert_true(FULL("writers", "writes") > 0);
+    disperse();
+}
+
+static void test_conditions_give_way_with_few_descriptors(void **state)
+{
+    (void)state;
+    start_without_values(1024);
+    gather_conditions(160);
+    assert_int_equal(count_answered(), 0);
+    assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k", "", 100), 200);
+    assert_int_equal(count_answered(), 1);
+    disperse();
+}
+
 static void test_each_socket_has_its_waiting_writes(void **state)
 {
     static const struct gossip_publication own = {.size = sizeof(own), .received_by = 1};
@@ -443,6 +511,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_readers_cannot_take_all_descriptors, enter, leave),
         cmocka_unit_test_setup_teardown(test_probes_and_verbs_pass_idle_connections, enter, leave),
         cmocka_unit_test_setup_teardown(test_verbs_pass_watchers, enter, leave),
+        cmocka_unit_test_setup_teardown(test_conditions_take_no_place_from_others, enter, leave),
+        cmocka_unit_test_setup_teardown(test_conditions_give_way_with_few_descriptors, enter,
+                                        leave),
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_waiting_writes, enter, leave),
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_unsaved_writes, enter, leave),
         cmocka_unit_test_setup_teardown(test_unread_answers_have_a_limit, enter, leave),

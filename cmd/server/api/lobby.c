@@ -85,27 +85,32 @@ static bool first_must_go(const struct lobby *lobby)
            lobby->waiting[0].since_ms + longest_ms <= lobby->look_ms;
 }
 
+unsigned lobby_places(const struct lobby *lobby)
+{
+    return lobby->rules->places + lobby->lent;
+}
+
 int lobby_next(struct lobby *lobby, unsigned connections)
 {
-    const struct lobby_rules *rules = lobby->rules;
+    unsigned places = lobby_places(lobby);
     uint64_t now = lobby->has_queue || lobby->count > 0 ? now_ms() : 0;
 
     lobby->share->connections = connections;
     if (now >= lobby->look_ms + LOOK_MS)
         look(lobby, now);
     for (;;) {
-        if (connections < rules->places || lobby->is_patient)
+        if (connections < places || lobby->is_patient)
             lobby->stuck_ms = 0;
         for (size_t i = 0; i < lobby->count; i++)
             if (connections <
-                rules->places + (lobby->waiting[i].kind == NEWCOMER_URGENT ? rules->extra : 0))
+                places + (lobby->waiting[i].kind == NEWCOMER_URGENT ? lobby->rules->extra : 0))
                 return take_out(lobby, i);
         while (first_must_go(lobby))
             turn_away(take_out(lobby, 0));
         if (lobby->count == LOBBY_MAX || !lobby->has_queue || lobby->is_paused ||
             lobby->listener < 0)
             return -1;
-        take_in(lobby, connections >= rules->places, now);
+        take_in(lobby, connections >= places, now);
     }
 }
 

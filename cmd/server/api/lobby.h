@@ -28,6 +28,7 @@ struct lobby {
     bool has_queue;  /* The listener may have connections: see hangups_next(). */
     bool is_paused;  /* There was no descriptor at the last try. */
     bool is_patient; /* The caller knows that places will get free, so the time does not count. */
+    unsigned lent;   /* The caller has so many more places, which writes that wait have taken. */
     unsigned stuck_ms;
     uint64_t look_ms;
     size_t count;
@@ -37,6 +38,9 @@ struct lobby {
         enum { NEWCOMER_SILENT, NEWCOMER_ORDINARY, NEWCOMER_URGENT } kind;
     } waiting[LOBBY_MAX]; /* The oldest first. */
 };
+
+/* How many connections it lets in, without the extra places. */
+unsigned lobby_places(const struct lobby *lobby);
 
 /* Returns the next connection to serve, the caller's to close; -1: there is none. */
 int lobby_next(struct lobby *lobby, unsigned connections);
