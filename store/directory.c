@@ -30,7 +30,8 @@
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,
-    WAY_PATIENCE_S = 2, /* For a name server's answer about a way to the inviter. */
+    /* For a name server's answer about a way to the inviter. No look-up begins after that time. */
+    WAY_PATIENCE_S = 1,
     /* The structs ended here when this call was new. */
     OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
     NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
@@ -55,6 +56,7 @@ struct opening {
     struct inviter_file inviter;
     struct gossip_address *ways;
     size_t way_count;
+    uint64_t names_end_ms; /* See resolve_briefly(). 0: no name was looked up yet. */
     struct complaint complaint;
 };
 
@@ -325,7 +327,52 @@ static int open_store(struct opening *opening, struct gossip_directory *director
     return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
 }
 
-/* A name is looked up only once. A node that has met others starts even if that fails. */
+/* A usual look-up asks for a name both with and without the domains of the search list. This is
+ * the form that the resolver asks for first. */
+static unsigned long first_form_only(const char *text, unsigned long options)
+{
+    if (memchr(text, '.', strcspn(text, ":")) != NULL)
+        return options & ~(unsigned long)(RES_DNSRCH | RES_DEFNAMES);
+#ifdef RES_NOTLDQUERY
+    options |= RES_NOTLDQUERY;
+#endif
+    return options;
+}
+
+/* Nobody has asked for the host name in a plain invitation, so silent name servers must not hold up
+ * each start for long. Each gets one second for one question, and the other forms of the name are
+ * tried only if the servers answer. The limits in _res belong to this thread. musl ignores them. */
+static int resolve_briefly(struct opening *opening, const char *text,
+                           struct gossip_address *ret_addresses)
+{
+    struct gossip_time *time = gossip_system_time();
+    unsigned long options;
+    int count = 0;
+    int seconds;
+    int attempts;
+
+    if (opening->names_end_ms == 0)
+        opening->names_end_ms = time->ops->monotonic_ms(time) + WAY_PATIENCE_S * UINT64_C(1000);
+    if ((_res.options & RES_INIT) == 0)
+        (void)res_init(); /* After a failure the look-up fails too, or takes its usual time. */
+    options = _res.options;
+    seconds = _res.retrans;
+    attempts = _res.retry;
+    _res.retrans = WAY_PATIENCE_S;
+    _res.retry = 1;
+    for (unsigned i = 0;
+         i < 2 && count <= 0 && time->ops->monotonic_ms(time) < opening->names_end_ms; i++) {
+        _res.options = i == 0 ? first_form_only(text, options) : options;
+        count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
+    }
+    _res.options = options;
+    _res.retrans = seconds;
+    _res.retry = attempts;
+    return count;
+}
+
+/* A name is looked up only once. A node that has met others starts even if that fails, so it waits
+ * only briefly if the invitation has other ways. */
 static int join_inviter(struct opening *opening, struct gossip_store *store)
 {
     struct complaint *complaint = &opening->complaint;
@@ -335,31 +382,13 @@ static int join_inviter(struct opening *opening, struct gossip_store *store)
 
     if (opening->options.join_count > 0)
         return GOSSIP_OK;
-    if (file->count > 0 && directory_needs_inviter(file->ways[0], store))
+    if (file->count > 1 && is_name(file->ways[0]) && directory_has_met(store))
+        count = resolve_briefly(opening, file->ways[0], opening->joins);
+    else if (file->count > 0 && directory_needs_inviter(file->ways[0], store))
         count = gossip_udp_resolve(file->ways[0], opening->joins, ADDRESSES_OF_NAME_MAX,
                                    complaint->text, sizeof(complaint->text));
     opening->node.join_count = count < 0 ? 0 : (size_t)count;
     return count < 0 && !directory_has_met(store) ? count : GOSSIP_OK;
-}
-
-/* Nobody has asked for the host name in a plain invitation, so a silent name server must not hold
- * up each start for long. The limits in _res belong to this thread. musl ignores them. */
-static int resolve_briefly(const char *text, struct gossip_address *ret_addresses)
-{
-    int seconds;
-    int attempts;
-    int count;
-
-    if ((_res.options & RES_INIT) == 0)
-        (void)res_init(); /* After a failure the look-up fails too, or takes its usual time. */
-    seconds = _res.retrans;
-    attempts = _res.retry;
-    _res.retrans = seconds < WAY_PATIENCE_S ? seconds : WAY_PATIENCE_S;
-    _res.retry = 1;
-    count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
-    _res.retrans = seconds;
-    _res.retry = attempts;
-    return count;
 }
 
 /* Finds the addresses of all ways to the inviter. One that has none today is no error. */
@@ -378,7 +407,7 @@ static int find_ways(struct opening *opening)
         if (!is_name(file->ways[i]))
             count = gossip_udp_resolve(file->ways[i], found, ADDRESSES_OF_NAME_MAX, NULL, 0);
         else if (i > 0 || opening->options.join_count > 0)
-            count = resolve_briefly(file->ways[i], found);
+            count = resolve_briefly(opening, file->ways[i], found);
         if (count > 0)
             opening->way_count +=
                 is_name(file->ways[i]) ? ways_drop_loopback(found, (size_t)count) : (size_t)count;

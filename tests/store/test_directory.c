@@ -538,12 +538,16 @@ static void test_silent_name_server_is_asked_once(void **state)
     assert_int_equal(res_init(), 0);
     _res.nsaddr_list[0] = address;
     _res.nscount = 1;
-    _res.options = RES_INIT | RES_RECURSE;
-    _res.retrans = 1;
+    _res.options = RES_INIT | RES_DEFAULT;
+    _res.dnsrch[0] = strcpy(_res.defdname, "invalid");
+    _res.dnsrch[1] = NULL;
+    _res.retrans = 2;
     _res.retry = 3;
-    shell("printf '127.0.0.1:9\\noffice.invalid:9\\n' >b/inviter");
+    shell("printf '127.0.0.1:9\\noffice:9\\noffice.invalid:9\\n' >b/inviter");
     gossip_directory_close(opened("b", OPTIONS(.listen = ANY_PORT)));
     assert_int_equal(_res.retry, 3);
+    assert_int_equal(_res.retrans, 2);
+    assert_int_equal(_res.options, RES_INIT | RES_DEFAULT);
     assert_int_equal(res_init(), 0);
     while (recv(server, question, sizeof(question), MSG_DONTWAIT) > 0)
         questions++;
