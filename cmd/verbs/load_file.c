@@ -167,6 +167,10 @@ void load_file_warn(const struct load_file *file, const char *name)
         complain("load: all keys in %s look like base64, but they are not decoded; for keys "
                  "of etcd, give --encoding base64-all; `gossip undo` takes a load back",
                  name);
+    if (load_json_has_checksums(&file->json))
+        complain("load: all values in %s look like checksums in base64, and are not decoded; give "
+                 "--encoding text to say so, or --encoding base64 to decode them",
+                 name);
     if (file->json.of_consul > 0)
         complain("load: read %s as an export of Consul, with values in base64", name);
     if (doubt)

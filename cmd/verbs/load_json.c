@@ -89,10 +89,14 @@ static void note_likeness(struct load_likeness *likeness, const struct json_valu
     if (likeness->has_other)
         return;
     copy = copy_of(value->data, value->size);
-    if (decode(&copy, true))
+    if (decode(&copy, true)) {
         likeness->has_text = likeness->has_text || !is_word(written);
-    else
+        likeness->texts++;
+    } else {
         likeness->has_other = !decode(&copy, false) || is_plain(written);
+    }
+    likeness->has_other_size |= likeness->count++ > 0 && value->size != likeness->size;
+    likeness->size = value->size;
     likeness->has_padding = likeness->has_padding || strchr(written, '=');
     free(copy.data);
 }
@@ -517,6 +521,15 @@ bool load_json_next(struct load_json *json, struct json_values *row)
     return has_row;
 }
 
+/* Of random bytes, a few decode to text by chance. */
+bool load_json_has_checksums(const struct load_json *json)
+{
+    const struct load_likeness *values = &json->likeness[LOAD_VALUE];
+
+    return json->input->source->encoding == ENCODING_UNSAID && is_like_base64(json, LOAD_VALUE) &&
+           values->has_padding && !values->has_other_size && 2 * values->texts <= values->count;
+}
+
 const char *load_json_doubt(const struct load_json *json)
 {
     const struct load_likeness *likeness = json->likeness;
@@ -526,7 +539,7 @@ const char *load_json_doubt(const struct load_json *json)
         return NULL;
     if (json->has_etcd_key && !json->has_etcd_value)
         return "no key has a value, " KEYS_ONLY;
-    if (!is_like_base64(json, LOAD_VALUE))
+    if (!is_like_base64(json, LOAD_VALUE) || load_json_has_checksums(json))
         return NULL;
     if (has_odd_keys && (likeness[LOAD_KEY].has_padding || likeness[LOAD_VALUE].has_padding))
         return "all keys and values look like base64; give --encoding base64-all to decode both, "

@@ -31,9 +31,13 @@ struct load_json {
     bool has_keys;
     bool has_plain; /* A row was taken as text. */
     struct load_likeness {
-        bool has_other;       /* One is surely no base64. */
-        bool has_text;        /* One is base64 of text, and is no word itself. */
-        bool has_padding;     /* One ends with =. */
+        bool has_other;      /* One is surely no base64. */
+        bool has_text;       /* One is base64 of text, and is no word itself. */
+        bool has_padding;    /* One ends with =. */
+        bool has_other_size; /* They differ in length. */
+        size_t size;         /* Of the last one. */
+        uint64_t count;
+        uint64_t texts;       /* So many decode to text. */
     } likeness[LOAD_COLUMNS]; /* Of the keys and values that were not decoded. */
     bool has_etcd_key;
     bool has_etcd_value;
@@ -47,6 +51,9 @@ bool load_json_next(struct load_json *json, struct json_values *row);
 
 /* After the last row: what makes the rows doubtful as a whole, or NULL. */
 const char *load_json_doubt(const struct load_json *json);
+
+/* After the last row: whether the values look like base64, but are more likely checksums or ids. */
+bool load_json_has_checksums(const struct load_json *json);
 
 /* After the last row: whether all keys look like base64, were not decoded, and no doubt says so. */
 bool load_json_left_base64(const struct load_json *json);

@@ -116,6 +116,20 @@ class LoadTest(CommandFixture):
             self.loads(json.dumps([{"key": f"k{i}", "value": value} for i, value in enumerate(values)]).encode(),
                        {f"k{i}": value.encode() for i, value in enumerate(values)})
 
+    def test_checksums_load_whatever_they_decode_to(self):
+        self.begin()
+        binary = [b"\xff\xfe\x01%c" % i for i in range(3)]
+        for values, is_loaded in (([b"text", *binary], True), ([b"text", binary[0]], True),
+                                  ([b"text", b"more", binary[0]], False), ([b"longer!", *binary], False)):
+            table = {f"crc/{i}": b64(value) for i, value in enumerate(values)}
+            data = json.dumps([{"key": key, "value": value} for key, value in table.items()]).encode()
+            expected = {key: value.encode() for key, value in table.items()}
+            if is_loaded:
+                self.warned(self.loads(data, expected), "checksums in base64", "--encoding text")
+            else:
+                self.check(self.load(data), NO, b"", "all values look like base64")
+            self.assertEqual(self.loads(data, expected, "--encoding", "text").err, "")
+
     def test_keys_that_stay_in_base64_get_a_warning(self):
         self.begin()
         for key, value in ("/app/port", b"123456"), ("/logo", b"\xff\xfe\x01\x02"):
