@@ -47,7 +47,9 @@ class VerdictTest(labs.LabTest):
                 (outage + "backup n3\n", "line 4 has waited until n3 was back", named),
                 ("at 5s partition n3 | *\n" + outage, "it held without n3", named),
                 ('at 5s put n1 "k" "v"\nkill n1\nat 20s expect events n2 0\n',
-                 "line 3 has waited for the writes of n1", ("kill", "at +0s kill"))):
+                 "line 3 has waited for the writes of n1", ("kill", "at +0s kill")),
+                *((f"at 5s stop n3 for 3s\nexpect {check} for 10s\n", "n3 said goodbye when line 2", ("stop", "kill"))
+                  for check in ("not member n3 silent", "member n3 heard on n1"))):
             with self.subTest(script=script):
                 self.assertIn("note: " + note, self.lab("run", self.write("nodes 3\n" + script), code=NO)[0])
                 self.play("nodes 3\n" + script.replace(*change))

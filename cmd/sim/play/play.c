@@ -47,13 +47,43 @@ static void advise_others(const struct play *play, struct node_set nodes, struct
     text_clear(&names);
 }
 
+/* The end of a process whose goodbye may have failed this check, or NULL. Without the goodbye, its
+ * peers would have taken up to SILENCE_MS to notice. */
+static const struct journal_entry *find_goodbye(const struct play *play,
+                                                const struct statement *statement)
+{
+    enum { SILENCE_MS = 30000 };
+    const struct journal *journal = play->stage->journal;
+    bool is_of_member = statement->expectation == EXPECT_MEMBER;
+    bool wants_peers = is_of_member
+                           ? statement->member >= MEMBER_SILENT &&
+                                 statement->is_negated == (statement->member == MEMBER_SILENT)
+                           : statement->expectation == EXPECT_HEALTHY && !statement->is_negated;
+
+    for (size_t i = journal->entry_count;
+         statement->kind == STATEMENT_EXPECT && wants_peers && i-- > 0 &&
+         journal->entries[i].time_ms + SILENCE_MS > play_now(play);) {
+        const struct journal_entry *end = &journal->entries[i];
+
+        if (end->kind != JOURNAL_ENDED || end->code != 0 || end->line == 0 ||
+            (is_of_member && !node_set_has(&statement->others, end->node)))
+            continue;
+        for (unsigned peer = 0; peer < journal->node_count; peer++)
+            if (play_runs(play, peer) && node_set_has(&journal->nodes[peer].silent, end->node))
+                return end;
+    }
+    return NULL;
+}
+
 void play_advise(const struct play *play, struct check *check)
 {
     const struct statement *statement = script_statement_in(play->script, check->line);
     struct node_set back = play->for_return.nodes;
+    const struct journal_entry *goodbye;
 
     if (!statement)
         return;
+    goodbye = find_goodbye(play, statement);
     if (!statement->is_negated)
         back = node_set_common(back, statement->is_all
                                          ? statement->others
@@ -71,6 +101,12 @@ void play_advise(const struct play *play, struct check *check)
                  "`within` there a time that ends before its return",
                  play->for_return.line, play->script->nodes[node_set_first(&back)].name);
         advise_others(play, play->for_return.nodes, check);
+    } else if (goodbye) {
+        snprintf(
+            check->advice, sizeof(check->advice),
+            "%s said goodbye when line %u stopped it, so its peers knew at once; for an outage "
+            "that they must find out by themselves, write `kill`",
+            play->script->nodes[goodbye->node].name, goodbye->line);
     } else if (play->for_writes.line > 0 && play->written == play->written_then &&
                statement->kind == STATEMENT_EXPECT && !statement_has(statement, TRAIT_OF_MEMBERS)) {
         snprintf(check->advice, sizeof(check->advice),

@@ -140,7 +140,7 @@ struct check *play_add_check(struct play *play, unsigned line);
 /* Ends the run if the stage could not do what it was told. */
 void play_require(struct play *play, unsigned line, bool is_done);
 
-/* Gives a failed check its advice, if a wait may be the cause. */
+/* Gives a failed check its advice, if a wait or a goodbye may be the cause. */
 void play_advise(const struct play *play, struct check *check);
 
 bool play_runs(const struct play *play, unsigned node);

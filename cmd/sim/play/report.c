@@ -144,10 +144,10 @@ void report_print_check(const struct check *check, struct text *ret_text)
     }
     text_add(ret_text, "\n");
     add_witness(&check->witness, "            ", ret_text);
-    if (check->without.size > 0)
-        text_print(ret_text, "            without %s\n", check->without.data);
     if (check->advice[0])
         text_print(ret_text, "            note: %s\n", check->advice);
+    if (check->without.size > 0)
+        text_print(ret_text, "            without %s\n", check->without.data);
 }
 
 static void add_checks(const struct report *report, struct text *text)
