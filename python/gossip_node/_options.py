@@ -11,7 +11,7 @@ Time = Amount | timedelta
 
 
 class Options(TypedDict, total=False):
-    """The keywords that Node() has had since 0.4.0. Programs rely on this set, so it does not grow."""
+    """The keywords of Node(): `gossip help node` explains them. None leaves one out."""
 
     config: Path | Sequence[Path] | None
     listen: str | None
@@ -40,14 +40,12 @@ class Options(TypedDict, total=False):
     allow_faults: bool | None
     faults: Path | None
     without: str | Sequence[str] | None
-
-
-class AllOptions(Options, total=False):
-    """All keywords of Node(): `gossip help node` explains them. None leaves one out."""
-
     api: str | None
     api_tokens: Path | None
     api_open: bool | None
     lan: bool | None
     probe_period: Time
     single_copy: bool | None
+
+
+AllOptions = Options  # Its name in 0.6.0.

@@ -25,7 +25,7 @@ from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Secon
                      seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
-from ._options import AllOptions, Path
+from ._options import Options, Path
 from ._remote import Remote
 from ._server import Server
 from ._update import NOT_GIVEN, Change, Merge, Update, has_condition, warn_of_loss, with_condition
@@ -160,7 +160,7 @@ class Node(BaseNode):
 
     def __init__(self, dir: Path, *, name: str | None = None, founds: bool = False,
                  invitation: str | None = None, timeout: Seconds = None,
-                 **options: Unpack[AllOptions]) -> None:
+                 **options: Unpack[Options]) -> None:
         self.timeout = timeout
         self._limit(None)
         self._driver = Server(dir, name, founds, invitation, options)

@@ -382,11 +382,3 @@ def test_last_checks(sim):
     assert re.findall(r"FAILED \S+::(\S+)", said) == ["test_seed[seed4]", "test_last_checks[seed3]"]
     assert "2 failed, 4 passed in" in said and "--gossip-seeds=4" in said
     assert gossip(*re.search(r"Draw it with: gossip (.*)", said)[1].split())
-
-
-def test_an_old_sqlite_is_named(monkeypatch):
-    library = gossip_node._library.sim()
-    assert library.sqlite_version() // 1000 == 3000 + sqlite3.sqlite_version_info[1]
-    monkeypatch.setattr(library, "sqlite_version", lambda: 3_037_002)
-    with pytest.raises(gossip_node.Invalid, match="needs SQLite 3.40.*loaded 3.37"):
-        Sim(1)

@@ -245,7 +245,7 @@ static bool check_options(struct command_line *line, struct node_options *option
     return !line->ended;
 }
 
-/* Gives the addresses of other nodes their usual port. A program has no defaults: defaults.h. */
+/* Gives the addresses of other nodes their usual port. */
 static int spell_ports(struct node_options *options)
 {
     const char **texts[JOINS_MAX + 1];
@@ -282,7 +282,7 @@ static int finish(struct command_line *line, struct node_options *options, int e
     options->node.retention = amount_has_rule(&options->keep) ? &options->keep : NULL;
     options->node.flags = GOSSIP_ASK_VERSIONS | options->restorable |
                           (options->is_single_copy ? GOSSIP_SINGLE_COPY : 0);
-    return line->is_of_program ? GOSSIP_OK : spell_ports(options);
+    return spell_ports(options);
 }
 
 int node_options_read(struct command_line *line, struct node_options *ret_options)
