@@ -130,9 +130,8 @@ OTHER_USERS = {
     "gossip/format/packing.c": r"protobuf-c/.*",  # Gives protobuf-c the arena.
     # The owner is json_read.c, which reads the answers.
     "cmd/picture/folder.c": r"jansson\.h",  # Reads the results of experiments.
-    # The owner is http.c, which speaks with the socket.
+    # The owner is connections.c, which speaks with clients.
     "cmd/server/api/microhttpd.c": r"microhttpd\.h",  # Loads the library when a node starts.
-    "cmd/server/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
     # The owner is sqlite_database.c, which has the connection.
     "store/sqlite/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
     "store/sqlite/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
