@@ -83,6 +83,21 @@ static bool open_socket(const union socket_address *address, socklen_t size, int
     return false;
 }
 
+bool loopback_lacks_address(const struct gossip_address *address)
+{
+    struct gossip_address any_port = *address;
+    union socket_address socket_address;
+    socklen_t size;
+    int descriptor;
+
+    any_port.port = 0;
+    size = address_to_socket(&any_port, &socket_address);
+    if (!open_socket(&socket_address, size, &descriptor))
+        return errno == EADDRNOTAVAIL;
+    close(descriptor);
+    return false;
+}
+
 static int complain_of_port(const char *text)
 {
     switch (errno) {

@@ -23,4 +23,7 @@ bool loopback_is_host(const char *host);
 int loopback_listen(const char *option, const struct gossip_address *address, int *ret_socket,
                     struct gossip_address *ret_address);
 
+/* Whether this machine lacks the address at present. */
+bool loopback_lacks_address(const struct gossip_address *address);
+
 #endif

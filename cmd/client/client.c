@@ -120,13 +120,19 @@ static enum exit_code connect_to_socket(const struct directory *directory,
 
 enum exit_code client_connect(const struct directory *directory, struct client *ret_client)
 {
+    return client_connect_until(directory, UINT64_MAX, ret_client);
+}
+
+enum exit_code client_connect_until(const struct directory *directory, uint64_t until_ms,
+                                    struct client *ret_client)
+{
     struct text headers = {0};
     enum exit_code code;
     int descriptor;
 
     if (!remote_is_url(directory->path))
         return connect_to_socket(directory, ret_client);
-    code = remote_connect(directory->path, &descriptor, &headers);
+    code = remote_connect(directory->path, until_ms, &descriptor, &headers);
     if (code == EXIT_OK)
         *ret_client = (struct client){.socket = descriptor, .process = -1, .headers = headers};
     else
@@ -201,7 +207,28 @@ bool client_answers_within(struct client *client, int ms)
 
 int client_head(struct client *client, struct http_head *ret_head)
 {
-    return http_reader_head(&client->reader, ret_head);
+    int error = http_reader_head(&client->reader, ret_head);
+
+    /* Each answer of a node has the header Gossip-Exit. */
+    if (error < 0 || ret_head->status < 300 || ret_head->exit_code >= 0)
+        return error;
+    client->foreign_status = ret_head->status;
+    return ret_head->status >= 502 && ret_head->status <= 504 ? HTTP_ERR_AWAY : HTTP_ERR_FOREIGN;
+}
+
+void client_complain_of_stranger(const struct client *client, const char *path, int error,
+                                 const char *next)
+{
+    if (error == HTTP_ERR_MALFORMED)
+        complain("what listens in %s does not answer as a node does; %s", path, next);
+    else if (error == HTTP_ERR_AWAY)
+        complain("the proxy on %s gets no answer from the node (HTTP status %d); %s", path,
+                 client->foreign_status, next);
+    else
+        complain(
+            "a proxy or another server on %s has refused the request (HTTP status %d), and not the "
+            "node's API; %s",
+            path, client->foreign_status, next);
 }
 
 int client_body(struct client *client, void *buffer, size_t capacity)

@@ -23,6 +23,7 @@ struct client {
     const struct directory *lives;
     const uint64_t *until_ms; /* Reading also times out when this time has come; may be NULL. */
     bool timed_out;           /* The last read or write failed because of the timeout. */
+    int foreign_status;       /* Of the last answer that was not the node's. */
 };
 
 /* Like directory_open(), but path may also be a URL. That gives a directory without a descriptor,
@@ -32,6 +33,10 @@ enum exit_code client_locate(const char *path, enum exit_code missing,
 
 /* Connects to the node. Returns EXIT_NO_NODE, without an error message, if no node listens. */
 enum exit_code client_connect(const struct directory *directory, struct client *ret_client);
+
+/* The same, but a name or a host that has not answered by until_ms counts as no node. */
+enum exit_code client_connect_until(const struct directory *directory, uint64_t until_ms,
+                                    struct client *ret_client);
 void client_close(struct client *client);
 
 /* A token or cursor of thousands of authors is too long for an argument. If it is longer than this,
@@ -52,6 +57,10 @@ bool client_answers_within(struct client *client, int ms);
 /* Read the answer; see http_reader.h. */
 int client_head(struct client *client, struct http_head *ret_head);
 int client_body(struct client *client, void *buffer, size_t capacity);
+
+/* Prints that something else than the node has answered. error is MALFORMED, AWAY or FOREIGN. */
+void client_complain_of_stranger(const struct client *client, const char *path, int error,
+                                 const char *next);
 
 /* Waits until the node's process has ended, if process is known; or has let go of the store. On a
  * timeout, prints an error and returns EXIT_TIMED_OUT. */

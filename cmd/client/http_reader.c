@@ -76,7 +76,7 @@ static bool read_number(const char *text, unsigned base, uint64_t *ret_value)
 /* Reads the status line, such as "HTTP/1.1 200 OK". */
 static bool read_status(const char *line, int *ret_status)
 {
-    if (strncmp(line, "HTTP/1.1 ", 9) != 0)
+    if (strncmp(line, "HTTP/1.1 ", 9) != 0 && strncmp(line, "HTTP/1.0 5", 10) != 0)
         return false;
     for (size_t i = 9; i < 12; i++)
         if (line[i] < '0' || line[i] > '9')
@@ -165,9 +165,9 @@ int http_reader_head(struct http_reader *reader, struct http_head *ret_head)
     }
     if (length < 0)
         return length;
-    if (!framing.has_length && !reader->chunked)
+    if (!framing.has_length && !reader->chunked && (framing.has_exit || head.status < 500))
         return HTTP_ERR_MALFORMED;
-    reader->ended = framing.has_length && reader->left == 0;
+    reader->ended = !reader->chunked && reader->left == 0;
     *ret_head = head;
     return HTTP_OK;
 }

@@ -1,6 +1,7 @@
 /*
  * Reads one HTTP/1.1 response (RFC 9112). Accepts only what our server sends: a body with
- * Content-Length or in chunks, and no folded headers or trailers.
+ * Content-Length or in chunks, and no folded headers or trailers. Of a proxy's error, it reads the
+ * head whatever its body is like.
  */
 #ifndef CMD_HTTP_READER_H
 #define CMD_HTTP_READER_H
@@ -16,6 +17,9 @@ enum http_error {
     HTTP_ERR_CUT = -1,       /* The response ended too early. */
     HTTP_ERR_MALFORMED = -2, /* Not a response of a node. */
     HTTP_ERR_READ = -3,      /* The source failed. */
+    /* These two come only from client_head(), for an error that is not the node's own. */
+    HTTP_ERR_AWAY = -4,    /* A proxy says that it does not reach the node. */
+    HTTP_ERR_FOREIGN = -5, /* Any other. */
 };
 
 /* Like read(2): returns the number of bytes, 0 at the end, -1 on failure. */

@@ -2,13 +2,17 @@
 
 #include <errno.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "cmd/base/now.h"
+#include "cmd/base/resolver.h"
 #include "cmd/base/text_file.h"
+#include "gossip/base/least.h"
 #include "transport/address.h"
 
 #define SCHEME "http://"
@@ -16,9 +20,8 @@
 
 enum {
     HOST_SIZE = ADDRESS_NAME_MAX + sizeof(":65535"),
-    ADDRESSES_MAX = 8,
     TOKEN_FILE_MAX = 4096,
-    CONNECT_SECONDS = 5,
+    CONNECT_MS = 5000,
     /* A watch has no time limit, so TCP must notice that the node's machine has gone. */
     KEEPALIVE_SECONDS = 10,
 };
@@ -95,9 +98,9 @@ static enum exit_code add_token(const char *url, struct text *headers)
 }
 
 /* Returns a descriptor, or -1: see errno. If an option cannot be set, it only works less well. */
-static int connect_to(const struct gossip_address *address)
+static int connect_to(const struct gossip_address *address, uint64_t ms)
 {
-    const struct timeval patience = {.tv_sec = CONNECT_SECONDS};
+    const struct timeval patience = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
     const int seconds = KEEPALIVE_SECONDS;
     const int yes = 1;
     union socket_address peer;
@@ -120,21 +123,42 @@ static int connect_to(const struct gossip_address *address)
     return -1;
 }
 
-/* A name that is not known counts as an absent node: that of a container ends with it. */
-enum exit_code remote_connect(const char *url, int *ret_socket, struct text *ret_headers)
+/* The system's resolver has no time limit, so one that has a limit runs in a thread. */
+static void look_up(const char *host, uint64_t until_ms, struct resolver_answer *ret_answer)
 {
-    struct gossip_address addresses[ADDRESSES_MAX];
-    char explanation[512];
+    struct resolver *resolver = NULL;
+
+    if (until_ms != UINT64_MAX && resolver_open(&resolver) == GOSSIP_OK &&
+        resolver_ask(resolver, 0, host) == GOSSIP_OK) {
+        ret_answer->count = 0;
+        while (!resolver_take(resolver, ret_answer) && now_ms() < until_ms)
+            poll(&(struct pollfd){.fd = resolver_poll_fd(resolver), .events = POLLIN}, 1,
+                 timeout_until(until_ms));
+    } else {
+        ret_answer->count =
+            gossip_udp_resolve(host, ret_answer->addresses, RESOLVER_ADDRESSES_MAX, NULL, 0);
+    }
+    resolver_close(resolver);
+}
+
+/* A name that is not known counts as an absent node: that of a container ends with it. */
+enum exit_code remote_connect(const char *url, uint64_t until_ms, int *ret_socket,
+                              struct text *ret_headers)
+{
+    struct resolver_answer found;
     char host[HOST_SIZE];
     enum exit_code code = read_url(url, host) ? remote_check(url) : add_token(url, ret_headers);
-    int count;
 
     if (code != EXIT_OK)
         return code;
     text_print(ret_headers, "Host: %s\r\n", host);
-    count = gossip_udp_resolve(host, addresses, ADDRESSES_MAX, explanation, sizeof(explanation));
-    for (int i = 0; i < count; i++) {
-        *ret_socket = connect_to(&addresses[i]);
+    look_up(host, until_ms, &found);
+    for (int i = 0; i < found.count; i++) {
+        uint64_t now = now_ms();
+
+        if (now >= until_ms)
+            break;
+        *ret_socket = connect_to(&found.addresses[i], least(until_ms - now, CONNECT_MS));
         if (*ret_socket >= 0)
             return EXIT_OK;
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM)

@@ -18,8 +18,9 @@ bool remote_is_url(const char *path);
 enum exit_code remote_check(const char *url);
 
 /* Connects, and adds the headers Host and Authorization to ret_headers. Returns EXIT_NO_NODE,
- * without an error message, if nothing answers there. */
-enum exit_code remote_connect(const char *url, int *ret_socket, struct text *ret_headers);
+ * without an error message, if nothing answers there, or not by until_ms. */
+enum exit_code remote_connect(const char *url, uint64_t until_ms, int *ret_socket,
+                              struct text *ret_headers);
 
 /* Says that nothing answers. */
 void remote_complain_of_absence(const char *url);

@@ -42,6 +42,8 @@ enum {
     ADDRESS_TRY_MS = 200,
 };
 
+#define COMES_LATE "the address may come late, as that of a VPN; this waits up to %d s"
+
 /* ---- Opening. ---- */
 
 static uint64_t now_us(void *context)
@@ -208,6 +210,38 @@ static int open_shared(struct gossip_server *server, const struct node_options *
     return error;
 }
 
+/* Waits as open_transport() does. */
+static int await_port(const char *option, const struct gossip_address *address)
+{
+    uint64_t end_ms = now_ms() + ADDRESS_WAIT_MS;
+    char text[GOSSIP_ADDRESS_TEXT_MAX];
+
+    if (!loopback_lacks_address(address))
+        return GOSSIP_OK;
+    gossip_address_to_text(address, text);
+    complain("%s %s: " COMES_LATE, option, text, ADDRESS_WAIT_MS / 1000);
+    while (now_ms() < end_ms) {
+        nanosleep(&(struct timespec){.tv_nsec = ADDRESS_TRY_MS * 1000000L}, NULL);
+        if (!loopback_lacks_address(address))
+            return GOSSIP_OK;
+    }
+    complain("%s %s: this machine does not have the address; start the node when it has, or choose "
+             "another",
+             option, text);
+    return GOSSIP_ERR_LOCKED;
+}
+
+static int await_ports(const struct node_options *options)
+{
+    int error = options->has_http ? await_port("--http", &options->http) : GOSSIP_OK;
+
+    if (error == GOSSIP_OK && options->has_page)
+        error = await_port("--page", &options->page);
+    if (error == GOSSIP_OK && options->api_text)
+        error = await_port("--api", &options->api);
+    return error;
+}
+
 static int open_tcp(struct gossip_server *server, const struct node_options *options)
 {
     int error = GOSSIP_OK;
@@ -359,8 +393,7 @@ static int open_transport(struct gossip_server *server, const struct node_option
         return error;
     if (options->is_check)
         return GOSSIP_ERR_LOCKED;
-    complain("the address may come late, as that of a VPN; this waits up to %d s",
-             ADDRESS_WAIT_MS / 1000);
+    complain(COMES_LATE, ADDRESS_WAIT_MS / 1000);
     while (error == GOSSIP_ERR_NOT_FOUND && now_ms() < end_ms) {
         nanosleep(&(struct timespec){.tv_nsec = ADDRESS_TRY_MS * 1000000L}, NULL);
         error = try_addresses(server, options, explanation);
@@ -427,6 +460,8 @@ static int open_node(struct gossip_server *server, struct node_options *options)
         error = open_shared(server, options);
     if (error == GOSSIP_OK && options->api_tokens)
         error = tokens_open(options->api_tokens, &server->tokens);
+    if (error == GOSSIP_OK && server->awaits_ports)
+        error = await_ports(options);
     if (error == GOSSIP_OK && server->before_start)
         error = server->before_start(server);
     if (error == GOSSIP_OK && !server->is_running)
@@ -649,28 +684,51 @@ static int earlier(int a_ms, int b_ms)
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
+/* NULL also for the port of --api while its tokens are in doubt. */
+static struct http *open_door(const struct gossip_server *server, size_t index)
+{
+    return index == API_BEARER && tokens_are_in_doubt(server->tokens) ? NULL
+                                                                      : server->doors[index].http;
+}
+
 static int http_timeouts_ms(struct gossip_server *server)
 {
     int timeout_ms = http_tcp_timeout_ms(server->probes.server);
 
     for (size_t i = 0; i < API_ASKERS; i++)
-        if (server->doors[i].http)
+        if (open_door(server, i))
             timeout_ms = earlier(timeout_ms, http_timeout_ms(server->doors[i].http));
+    if (tokens_are_in_doubt(server->tokens))
+        timeout_ms = earlier(timeout_ms, timeout_until(tokens_due_ms(server->tokens)));
     return timeout_ms;
+}
+
+static int refresh_tokens(struct gossip_server *server)
+{
+    struct http *port = server->doors[API_BEARER].http;
+    bool was_in_doubt = tokens_are_in_doubt(server->tokens);
+
+    if (tokens_refresh(server->tokens, server->log)) {
+        host_serve(server->gossip, 1 + API_BEARER);
+        http_review(port);
+    }
+    if (server->epoll < 0 || tokens_are_in_doubt(server->tokens) == was_in_doubt)
+        return GOSSIP_OK;
+    /* Requests that nobody serves would wake a program's loop without end. */
+    return epoll_ctl(server->epoll, EPOLL_CTL_MOD, http_poll_fd(port),
+                     &(struct epoll_event){.events = was_in_doubt ? EPOLLIN : 0}) < 0
+               ? GOSSIP_ERR_IO
+               : GOSSIP_OK;
 }
 
 static int run_http(struct gossip_server *server)
 {
-    int error = GOSSIP_OK;
+    int error = server->tokens ? refresh_tokens(server) : GOSSIP_OK;
 
     _Static_assert(1 + API_ASKERS == HOST_SHARES, "the program and each socket have a share");
-    if (server->tokens && tokens_refresh(server->tokens, server->log)) {
-        host_serve(server->gossip, 1 + API_BEARER);
-        http_review(server->doors[API_BEARER].http);
-    }
     for (unsigned i = 0; i < API_ASKERS && error == GOSSIP_OK; i++) {
         host_serve(server->gossip, 1 + i);
-        if (server->doors[i].http)
+        if (open_door(server, i))
             error = http_run(server->doors[i].http);
     }
     host_serve(server->gossip, 0);
@@ -687,6 +745,8 @@ static void list_waits(struct gossip_server *server, struct pollfd ret_waits[WAI
                                                  ? http_poll_fd(server->doors[i].http)
                                                  : -1,
                                        .events = POLLIN};
+    if (!open_door(server, API_BEARER))
+        ret_waits[API_BEARER].events = 0;
     ret_waits[WAIT_PROBES].fd = http_tcp_poll_fd(server->probes.server);
     ret_waits[WAIT_PAGE].fd = http_tcp_poll_fd(server->page.server);
     ret_waits[WAIT_GOSSIP].fd = gossip_poll_fd(server->gossip);
@@ -706,8 +766,9 @@ int gossip_server_poll_fd(struct gossip_server *server)
     list_waits(server, waits);
     server->epoll = epoll_create1(EPOLL_CLOEXEC);
     for (size_t i = 0; i < WAITS && server->epoll >= 0; i++) {
-        if (waits[i].fd >= 0 && epoll_ctl(server->epoll, EPOLL_CTL_ADD, waits[i].fd,
-                                          &(struct epoll_event){.events = EPOLLIN}) < 0) {
+        if (waits[i].fd >= 0 &&
+            epoll_ctl(server->epoll, EPOLL_CTL_ADD, waits[i].fd,
+                      &(struct epoll_event){.events = waits[i].events ? EPOLLIN : 0}) < 0) {
             close(server->epoll);
             server->epoll = -1;
         }
@@ -826,12 +887,12 @@ static void drain(struct gossip_server *server)
     for (size_t i = 0; i < API_ASKERS; i++)
         if (server->doors[i].http)
             http_give_up(server->doors[i].http);
-    list_waits(server, waits);
     while (run_http(server) == GOSSIP_OK && !is_idle(server)) {
         uint64_t now = now_ms();
 
         if (now >= end_ms)
             return;
+        list_waits(server, waits);
         poll(waits, WAIT_PROBES + 1, earlier((int)(end_ms - now), http_timeouts_ms(server)));
     }
 }

@@ -72,6 +72,7 @@ struct gossip_server {
     int (*before_start)(struct gossip_server *server);
     int own;
     bool is_own_ready;
+    bool awaits_ports; /* The start waits for the addresses of its TCP ports too. */
 
     /* For programs. */
     char **words; /* The options, in one block. */

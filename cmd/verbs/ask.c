@@ -169,12 +169,19 @@ static enum exit_code complain_of_silence(const struct ask *ask, const struct cl
         ask->files && !begun && error == HTTP_ERR_CUT && tries->hangups++ < HANGUPS_MAX;
     if (tries->goes_on)
         return EXIT_INPUT_OUTPUT;
-    if (ask->outlasts && error != HTTP_ERR_MALFORMED)
+    /* A proxy cannot tell whether the node has had the request, so only a read counts as not made.
+     */
+    if (error == HTTP_ERR_AWAY && !ask->unsure) {
+        if (!ask->quiet && !ask->outlasts)
+            client_complain_of_stranger(client, path, error, "check that the node runs");
         return EXIT_NO_NODE;
-    if (error == HTTP_ERR_MALFORMED) {
-        complain("what listens in %s does not answer as a node does; %s", path, next);
+    }
+    if (error == HTTP_ERR_MALFORMED || error == HTTP_ERR_AWAY || error == HTTP_ERR_FOREIGN) {
+        client_complain_of_stranger(client, path, error, next);
         return EXIT_INPUT_OUTPUT;
     }
+    if (ask->outlasts)
+        return EXIT_NO_NODE;
     if (client->timed_out) {
         if (ask->late)
             complain("%s", ask->late);
@@ -376,7 +383,8 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
     if (ask->status)
         *ask->status = head.status;
     tries->goes_on = tries_again(ask, client, &head, tries);
-    if (tries->goes_on)
+    if (tries->goes_on ||
+        (ask->reconnect && reconnect_outlasts(ask->reconnect, directory->path, head.status)))
         return EXIT_TIMED_OUT;
     if (head.status != 200 && !ask->whole)
         return read_error(ask, client, directory->path, &head, tries);

@@ -7,6 +7,7 @@
 
 #include "cmd/base/exit.h"
 #include "cmd/base/text.h"
+#include "cmd/client/reconnect.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -53,6 +54,9 @@ struct ask {
      * ends, or is silent for too long, or until *until_ms. That pointer may be NULL. */
     bool outlasts;
     const uint64_t *until_ms;
+    /* With --reconnect; else NULL. After a refusal that it outlasts, ask() returns EXIT_TIMED_OUT.
+     */
+    struct reconnect *reconnect;
     bool ends;   /* Wait until the node's process has ended. */
     bool whole;  /* Also write the answer if its status is an error. */
     bool writes; /* The request may wait after a start of the node. Then print the reason. */

@@ -24,13 +24,38 @@ enum {
     VARIABLE_MAX = 100000,
 };
 
+/* As the first process of a container, we inherit the processes that the program leaves behind.
+ * While no program runs, the system is to clear them away. During a run we need an exit code. */
+static void leave_children_to_system(bool leaves)
+{
+    sigaction(SIGCHLD,
+              &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = leaves ? SA_NOCLDWAIT : 0},
+              NULL);
+    while (leaves && waitpid(-1, NULL, WNOHANG) > 0)
+        continue;
+}
+
+/* Like waitpid() without a wait, but it also clears other children away. */
+static pid_t look_at_children(pid_t pid, int *ret_status)
+{
+    pid_t changed;
+    int status;
+
+    do
+        changed = waitpid(-1, &status, WNOHANG | WUNTRACED);
+    while (changed > 0 && changed != pid);
+    if (changed > 0)
+        *ret_status = status;
+    return changed;
+}
+
 void program_prepare(struct program *program, const char *verb, const char *directory)
 {
     sigset_t signals;
 
     program->verb = verb;
     program->directory = directory;
-    signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no exit code to wait for. */
+    leave_children_to_system(true);
     child_signals(&signals);
     sigprocmask(SIG_BLOCK, &signals, NULL);
 }
@@ -148,8 +173,7 @@ static int wait_for(struct program *program, pid_t pid)
     sigaddset(&signals, SIGTTOU); /* Else taking the terminal back would stop us. */
     sigprocmask(SIG_BLOCK, &signals, &before);
     sigdelset(&signals, SIGTTOU);
-    while ((changed = waitpid(pid, &status, WNOHANG | WUNTRACED)) == 0 ||
-           (changed > 0 && WIFSTOPPED(status))) {
+    while ((changed = look_at_children(pid, &status)) == 0 || (changed > 0 && WIFSTOPPED(status))) {
         int number = changed > 0 ? SIGCHLD : sigwaitinfo(&signals, NULL);
 
         if (changed > 0)
@@ -182,6 +206,7 @@ static int run_once(struct program *program, const struct program_job *job)
 
     if (pipe2(report, O_CLOEXEC) < 0)
         return -1;
+    leave_children_to_system(false);
     pid = fork();
     if (pid == 0)
         be_program(program, job, report[1]);
@@ -193,6 +218,7 @@ static int run_once(struct program *program, const struct program_job *job)
     if (pid > 0 && read(report[0], &error, sizeof(error)) > 0)
         code = -1;
     close(report[0]);
+    leave_children_to_system(true);
     errno = error;
     return code;
 }

@@ -184,7 +184,11 @@ static void read_answer(struct top *top)
     while (size >= 0 && (size = client_body(&top->client, buffer, sizeof(buffer))) > 0)
         text_add_bytes(&body, buffer, (size_t)size);
     client_close(&top->client);
-    if (size < 0 || body.failed || !body.data) {
+    if (size == HTTP_ERR_AWAY) {
+        set_trouble(top, "the proxy gets no answer from the node; waiting for it");
+    } else if (size == HTTP_ERR_FOREIGN) {
+        set_trouble(top, "a proxy or another server refuses the request, and not the node");
+    } else if (size < 0 || body.failed || !body.data) {
         set_trouble(top, "the node's answer broke off");
     } else if (head.status == 404) {
         set_trouble(top, "the node is older than this command: restart it");

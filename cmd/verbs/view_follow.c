@@ -36,6 +36,7 @@ enum exit_code view_follower_ask(struct view_follower *follower, struct ask ques
 
     question.take = take_block;
     question.taker = follower;
+    question.reconnect = follower->reconnects ? &follower->reconnect : NULL;
     code = ask(&question, follower->directory);
     if (follower->lines.failed) {
         complain("no memory for a value; free some and try again");
@@ -49,7 +50,7 @@ enum exit_code view_follower_outlast(struct view_follower *follower, enum exit_c
 {
     bool is_away = code == EXIT_OK || code == EXIT_NO_NODE;
 
-    /* The other code comes from a node that is still indexing its keys. */
+    /* The other code comes from a node that refuses the request for the moment. */
     if (!is_away && (code != EXIT_TIMED_OUT || !follower->reconnects))
         return code;
     if (is_away && !follower->is_away)

@@ -11,6 +11,7 @@ struct view_follower {
     const char *prefix;
     const char *directory;
     bool reconnects;
+    struct reconnect reconnect;
     bool is_away; /* We have said that the node is away. */
 
     /* Gets whole lines, and may change them. Returns false to end the request. */

@@ -17,6 +17,7 @@
 #include "cmd/client/remote.h"
 #include "cmd/server/api/api.h"
 #include "cmd/verbs/ask.h"
+#include "gossip/base/least.h"
 #include "gossip/transport.h"
 #include "store/base/lock.h"
 
@@ -26,6 +27,7 @@ enum {
     /* More time for the answer that the time is over: the node's disk may stall. */
     GRACE_MS = 30000,
     LAUNCH_MS = 5000, /* A node that was just launched has locked its store by then. */
+    LEAST_MS = 1000,  /* A name server and a host get so long, even if the time is over. */
     LOOK_MS = 20,     /* The time between two looks whether a node is up. */
 };
 
@@ -40,7 +42,7 @@ static bool answers(struct client *client)
 }
 
 /* Looks once. EXIT_OK: a node is up. EXIT_NO_NODE, without an error message: not yet. */
-static enum exit_code look(const char *path, bool must_answer)
+static enum exit_code look(const char *path, bool must_answer, uint64_t end_ms)
 {
     struct directory directory;
     struct client client;
@@ -52,9 +54,10 @@ static enum exit_code look(const char *path, bool must_answer)
     code = client_locate(path, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = client_connect(&directory, &client);
+    code = client_connect_until(&directory, most(end_ms, now_ms() + LEAST_MS), &client);
     if (code == EXIT_OK) {
-        if (must_answer && !answers(&client))
+        /* A proxy takes connections also while the node is away. */
+        if ((must_answer || remote_is_url(path)) && !answers(&client))
             code = EXIT_NO_NODE;
         client_close(&client);
     }
@@ -70,7 +73,7 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
     struct stat status;
     enum exit_code code;
 
-    while ((code = look(path, true)) == EXIT_NO_NODE && now_ms() < end_ms)
+    while ((code = look(path, true, end_ms)) == EXIT_NO_NODE && now_ms() < end_ms)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
     if (code == EXIT_NO_NODE) {
         if (remote_is_url(path))
@@ -96,8 +99,8 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
     return output_print(&line);
 }
 
-/* Waits for a node that is starting, and takes that time from *timeout_ms. If none comes, the
- * request says so. */
+/* Waits for a node that is starting, and takes that time from *timeout_ms. If none comes to a
+ * directory, the request says so. */
 static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
 {
     uint64_t begun_ms = now_ms();
@@ -108,13 +111,18 @@ static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
 
     snprintf(lock, sizeof(lock), "%s/" DIRECTORY_STORE ".lock", path);
     while (spent_ms < *timeout_ms && (remote_is_url(path) || access(path, F_OK) == 0) &&
-           (code = look(path, false)) == EXIT_NO_NODE &&
+           (code = look(path, false, begun_ms + *timeout_ms)) == EXIT_NO_NODE &&
            (spent_ms < LAUNCH_MS || lock_find_holder(lock, &pid))) {
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
         spent_ms = now_ms() - begun_ms;
     }
     *timeout_ms = spent_ms < *timeout_ms ? *timeout_ms - (uint32_t)spent_ms : 0;
-    return code == EXIT_NO_NODE ? EXIT_OK : code;
+    if (code != EXIT_NO_NODE)
+        return code;
+    if (!remote_is_url(path))
+        return EXIT_OK;
+    remote_complain_of_absence(path);
+    return EXIT_NO_NODE;
 }
 
 /* Reads a token from standard input and removes its newline. */

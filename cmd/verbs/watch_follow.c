@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/signalfd.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "cmd/server/api/api.h"
@@ -34,6 +33,8 @@ enum {
     SAVE_MS = 200, /* The time between two writes of the cursor file. */
     /* With --confirm: stop reading events if so many shown ones are not confirmed. */
     AHEAD_MAX = 1000,
+    /* A node that starts in the directory wakes us. One behind a proxy's socket does not. */
+    SOCKET_RETRY_MS = 1000,
     CURSOR_SHOWN_MAX = 256 /* Errors do not show a longer cursor. */
 };
 
@@ -166,7 +167,9 @@ static bool wait_once(struct watch *watch, int descriptor, short events)
         {.fd = STDOUT_FILENO},
         {.fd = watch->confirms ? STDIN_FILENO : -1, .events = POLLIN},
     };
-    int count = poll(waits, sizeof(waits) / sizeof(waits[0]), save_timeout_ms(watch));
+    int timeout_ms =
+        watch->pause_until_ms != 0 ? timeout_until(watch->pause_until_ms) : save_timeout_ms(watch);
+    int count = poll(waits, sizeof(waits) / sizeof(waits[0]), timeout_ms);
 
     if (count < 0 && errno != EINTR)
         end(watch, complain_of_system("cannot wait for events on", watch->directory.path,
@@ -476,8 +479,8 @@ static void refuse(struct watch *watch, const struct http_head *head)
     text_clear(&message);
 }
 
-/* Shows events until the node or the watch ends. */
-static void follow(struct watch *watch)
+/* Shows events until the node or the watch ends. Returns as connect_and_follow() does. */
+static enum exit_code follow(struct watch *watch)
 {
     const char *after = watch->cursor.size > 0 ? watch->cursor.data : watch->after;
     bool is_long = after && strlen(after) > CLIENT_ARGUMENT_MAX;
@@ -485,6 +488,7 @@ static void follow(struct watch *watch)
     struct text target = {0};
     struct http_head head;
     char *block = malloc(BLOCK_SIZE);
+    enum exit_code code = EXIT_OK;
     int count;
 
     text_add(&target, "/v1/watch");
@@ -512,7 +516,12 @@ static void follow(struct watch *watch)
         http_reader_start(&watch->client.reader, read_node, watch);
         watch->line.size = 0;
         count = client_head(&watch->client, &head);
-        if (count == 0 && head.status != 200) {
+        if (count == HTTP_ERR_AWAY) {
+            code = EXIT_NO_NODE;
+        } else if (count == 0 && watch->reconnects &&
+                   reconnect_outlasts(&watch->reconnect, watch->directory.path, head.status)) {
+            code = EXIT_TIMED_OUT;
+        } else if (count == 0 && head.status != 200) {
             refuse(watch, &head);
         } else if (count == 0) {
             if (*head.notice)
@@ -522,13 +531,15 @@ static void follow(struct watch *watch)
                 wait_for_consumer(watch);
             }
         }
-        if (!watch->ended && count == HTTP_ERR_MALFORMED) {
-            complain("what listens in %s does not answer as a node does", watch->directory.path);
+        if (!watch->ended && (count == HTTP_ERR_MALFORMED || count == HTTP_ERR_FOREIGN)) {
+            client_complain_of_stranger(&watch->client, watch->directory.path, count,
+                                        "check what serves it");
             end(watch, EXIT_INPUT_OUTPUT);
         }
     }
     text_clear(&target);
     free(block);
+    return code;
 }
 
 /* For `--after now`: takes the node's present clock as the cursor. */
@@ -544,6 +555,8 @@ static enum exit_code find_now(struct watch *watch)
                              .arguments = {{"token", "1"}},
                              .plain = true,
                              .quiet = true,
+                             .outlasts = watch->reconnects,
+                             .reconnect = watch->reconnects ? &watch->reconnect : NULL,
                              .answer = &token},
                watch->directory.path);
     if (code == EXIT_OK && token.size > 1) {
@@ -559,7 +572,8 @@ static enum exit_code find_now(struct watch *watch)
     return code;
 }
 
-/* Returns EXIT_NO_NODE, without an error message, if no node is running. */
+/* Returns EXIT_NO_NODE, without an error message, if no node is running; and EXIT_TIMED_OUT
+ * after a refusal that --reconnect outlasts. */
 static enum exit_code connect_and_follow(struct watch *watch)
 {
     enum exit_code code = find_now(watch);
@@ -568,18 +582,24 @@ static enum exit_code connect_and_follow(struct watch *watch)
         code = client_connect(&watch->directory, &watch->client);
     if (code != EXIT_OK || watch->ended)
         return code;
-    follow(watch);
+    code = follow(watch);
     client_close(&watch->client);
-    return EXIT_OK;
+    return code;
 }
 
-/* Waits until a node may have started. */
-static void wait_for_node(struct watch *watch)
+/* Waits until a node may have started in the directory, but at most for so long. */
+static void wait_for_node(struct watch *watch, uint64_t ms)
 {
     char changes[4096];
+    bool has_changed = false;
 
-    if (wait_ready(watch, watch->changes, POLLIN) &&
-        read(watch->changes, changes, sizeof(changes)) < 0 && errno != EAGAIN && errno != EINTR)
+    save(watch);
+    watch->pause_until_ms = now_ms() + ms;
+    while (!watch->ended && !has_changed && now_ms() < watch->pause_until_ms)
+        has_changed = wait_once(watch, watch->changes, POLLIN);
+    watch->pause_until_ms = 0;
+    if (has_changed && read(watch->changes, changes, sizeof(changes)) < 0 && errno != EAGAIN &&
+        errno != EINTR)
         end(watch,
             complain_of_system("cannot wait for a node on", watch->directory.path, "try again"));
 }
@@ -608,6 +628,10 @@ static enum exit_code run_watch(struct watch *watch)
     while (!watch->ended && watch->left > 0) {
         enum exit_code code = connect_and_follow(watch);
 
+        if (code == EXIT_TIMED_OUT && watch->reconnects) {
+            wait_for_node(watch, REMOTE_RETRY_MS);
+            continue;
+        }
         if (code != EXIT_OK && code != EXIT_NO_NODE)
             return code;
         if (watch->ended || watch->left == 0)
@@ -644,7 +668,7 @@ static enum exit_code run_watch(struct watch *watch)
         }
         /* A forwarder of ports accepts connections also while the node is away. */
         if (code == EXIT_NO_NODE || remote_is_url(path))
-            wait_for_node(watch);
+            wait_for_node(watch, remote_is_url(path) ? REMOTE_RETRY_MS : SOCKET_RETRY_MS);
     }
     hear_last(watch);
     save(watch);
@@ -667,15 +691,7 @@ static enum exit_code open_watch(struct watch *watch)
     if (watch->signals < 0)
         return complain_of_system("cannot wait for signals on", path,
                                   "close something and try again");
-    if (watch->reconnects && remote_is_url(path)) {
-        const struct timespec period = {.tv_nsec = REMOTE_RETRY_MS * 1000000L};
-
-        watch->changes = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-        if (watch->changes < 0 ||
-            timerfd_settime(watch->changes, 0, &(struct itimerspec){period, period}, NULL) < 0)
-            return complain_of_system("cannot wait for a node on", path,
-                                      "close something and try again");
-    } else if (watch->reconnects) {
+    if (watch->reconnects && !remote_is_url(path)) {
         /* A node renames its socket to the final name when it listens. */
         watch->changes = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
         if (watch->changes < 0 || inotify_add_watch(watch->changes, path, IN_MOVED_TO) < 0)

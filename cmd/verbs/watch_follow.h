@@ -6,6 +6,7 @@
 
 #include "cmd/client/client.h"
 #include "cmd/client/directory.h"
+#include "cmd/client/reconnect.h"
 #include "cmd/verbs/watch_command.h"
 #include "cmd/base/text.h"
 
@@ -26,7 +27,10 @@ struct watch {
     bool is_strict;
     struct program program;
     int signals;
-    int changes; /* Readable when a node may have started; -1 without --reconnect. */
+    int changes; /* With --reconnect and a directory: readable when a node may have started. Or -1.
+                  */
+    struct reconnect reconnect;
+    uint64_t pause_until_ms; /* When to try again to reach the node; 0: we do not wait for that. */
 
     struct client client;
     struct text line;   /* The beginning of a line whose rest has not arrived. */

@@ -9,6 +9,10 @@ const SILENCE_MS = 45_000; // A view has a line at least every 15 s.
 
 const texts = (line) => line.values.map((one) => one.data ?? Buffer.from(one.data_base64, "base64").toString());
 
+// An answer without Gossip-Exit comes from a proxy.
+const refusal = (answer, text) =>
+  new Error(answer.headers.has("Gossip-Exit") ? `the node refused: ${text.trim()}` : `a proxy answered ${answer.status}`);
+
 export function connect(url, token) {
   // fetch() would quote a malformed token in its error.
   if (!/^\s*[!-~]+\s*$/.test(token ?? "")) throw new Error("the token must be one word of ASCII");
@@ -22,16 +26,16 @@ export function connect(url, token) {
   // Repeats a request while the node is away. That is safe for a read, and for a write with `once`.
   async function ask(method, query, signal, body) {
     for (; ; await pause(RETRY_MS, null, { signal })) {
-      let status, text;
+      let answer, text;
       try {
-        const answer = await send(method, "value", query, signal, body);
-        [status, text] = [answer.status, await answer.text()];
+        answer = await send(method, "value", query, signal, body);
+        text = await answer.text();
       } catch {
         continue;
       }
-      if (status === 200) return JSON.parse(text);
-      if (status === 412) return null;
-      if (![500, 502, 503, 504].includes(status)) throw new Error(`the node refused: ${text.trim()}`);
+      if (answer.status === 200) return JSON.parse(text);
+      if (answer.status === 412 && answer.headers.has("Gossip-Exit")) return null;
+      if (![500, 502, 503, 504].includes(answer.status)) throw refusal(answer, text);
     }
   }
 
@@ -54,7 +58,7 @@ export function connect(url, token) {
 
     async function follow(signal, watchdog) {
       const answer = await send("GET", "view", { prefix, after: cursor, clock: 1, complete: 1 }, signal);
-      if (!answer.ok) throw new Error(`the node refused: ${(await answer.text()).trim()}`);
+      if (!answer.ok) throw refusal(answer, await answer.text());
       let rest = "", round = [];
       for await (const text of answer.body.pipeThrough(new TextDecoderStream())) {
         const lines = (rest + text).split("\n");

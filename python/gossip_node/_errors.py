@@ -208,6 +208,10 @@ class NotYet(NotFound, Temporary):
     """It needs an event that is not here yet; try again later, or read again at this node."""
 
 
+class _ProxyTimedOut(Away, TimedOut):
+    """A proxy's 504. It means that the node is away, but programs catch it as TimedOut too."""
+
+
 def _by_code(base: type[Error]) -> dict[int, type[Error]]:
     found = {vars(base)["code"]: base} if vars(base).get("code") else {}
     for kind in base.__subclasses__():
@@ -243,6 +247,17 @@ def of_code(code: int, doing: str) -> Error:
     if kind is NotFound:
         kind = NotYet
     return advise(kind, doing)
+
+
+def of_stranger(doing: str, status: int) -> Error:
+    """The error for an answer without Gossip-Exit, which is not the word of the node's API."""
+    if status in (502, 503, 504):
+        return (_ProxyTimedOut if status == 504 else Away)(
+            f"cannot {doing}: the proxy gets no answer from the node (HTTP status {status}). A write may "
+            "have happened: repeat it with a once key")
+    return _BY_STATUS.get(status, Error)(
+        f"cannot {doing}: the request is too large, or a proxy or another server has refused it (HTTP "
+        f"status {status}); the node's API has not answered")
 
 
 def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: int = 0) -> Error:

@@ -26,7 +26,7 @@ from ._clock import Clock
 from ._data import Batch, Event, Value, Version
 from ._driver import DESCRIBE, Reading, Request, Write
 from ._errors import (Away, Error, Indexing, Io, NoMemory, NotYet, Old, Permission, Temporary, TimedOut,
-                      of_answer, unconfirmed)
+                      of_answer, of_stranger, unconfirmed)
 from ._handover import Copy, Feed, Receiver, Reply
 from ._http import Link, Steps, Wait, never
 from ._options import Path
@@ -337,6 +337,8 @@ class Remote(Threaded):
                 yield from link.request(method, target, body)
             except OSError:
                 raise self._broken(doing) from None
+            if link.status >= 300 and "gossip-exit" not in link.headers:
+                raise of_stranger(doing, link.status)
             undo.pop_all()
         return link
 
@@ -539,6 +541,8 @@ class Remote(Threaded):
                                  **{"for": b"caught-up" if token is None else None})
                 try:
                     answer = yield from self._fetch("wait", "GET", target, token or b"")
+                except Away:  # A proxy's 504 is a TimedOut too, but says nothing about the wait.
+                    raise
                 except TimedOut:
                     if left <= WAIT_SLICE_S:
                         return reply.set(False)

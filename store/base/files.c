@@ -362,17 +362,24 @@ bool file_system_is_real(const struct file_system *files)
     return files->ops == &real_ops;
 }
 
-char *file_anchor(const struct file_system *files, const char *path)
+char *file_absolute(const char *path)
 {
     char here[PATH_MAX];
+    char *whole;
+
+    if (*path == '/' || getcwd(here, sizeof(here)) == NULL)
+        return strdup(path);
+    return asprintf(&whole, "%s/%s", here, path) < 0 ? NULL : whole;
+}
+
+char *file_anchor(const struct file_system *files, const char *path)
+{
     char *whole;
 
     if (!file_system_is_real(files))
         return strdup(path);
     whole = realpath(path, NULL);
-    if (whole != NULL || *path == '/' || getcwd(here, sizeof(here)) == NULL)
-        return whole != NULL ? whole : strdup(path);
-    return asprintf(&whole, "%s/%s", here, path) < 0 ? NULL : whole;
+    return whole != NULL ? whole : file_absolute(path);
 }
 
 char *file_beside(const char *path, const char *ending)

@@ -119,6 +119,9 @@ bool file_system_is_real(const struct file_system *files);
  * the path. NULL: no memory. */
 char *file_anchor(const struct file_system *files, const char *path);
 
+/* The same for a real file whose links are to be followed anew each time. */
+char *file_absolute(const char *path);
+
 /* Ends the explanation of a FULL that is no full disk. */
 #define FILE_NO_DESCRIPTOR "the process has no free descriptor"
 

@@ -79,9 +79,11 @@ class RightsTest(SidecarFixture):
         for token, status in (WRITER, 200), (READER, 403), (WRITER, 200), (None, 401):
             answer = self.begin(token, "PUT", "/v1/value?key=k", "v", connection)
             self.assertEqual((answer.status, bool(answer.read())), (status, True))
-        self.assertEqual((answer.headers["WWW-Authenticate"], answer.headers["Connection"]), ("Bearer", "close"))
+        self.assertEqual((answer.headers["WWW-Authenticate"], answer.headers["Connection"]), ('Bearer realm="gossip"', "close"))
         for token in READER[:-1], READER + "0", READER + " read":
-            self.assertEqual(self.ask(token, "GET", "/v1/clock")[0], 401)
+            answer = self.begin(token, "GET", "/v1/clock")
+            self.assertEqual((answer.status, answer.headers["WWW-Authenticate"]),
+                             (401, 'Bearer realm="gossip", error="invalid_token"'))
 
     def test_once_keys_belong_to_their_token(self):
         self.up()
@@ -306,11 +308,7 @@ class ProxyTest(SidecarFixture):
         page = Path(__file__).resolve().parents[2].joinpath("docs/how-to/api-port.md").read_text(encoding="utf-8")
         server = re.search(r"(?s)\nserver \{.*?\n\}", page)[0].replace("7443", host + ":7443")
         server = server.replace("/etc/gossip", self.root).replace("127.0.0.1:7080", self.api)
-        paths = "".join(f"{kind}_temp_path {self.root}/{kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-        Path(self.path("nginx.conf")).write_text(f"daemon off; master_process off; pid {self.root}/pid; events {{}} "
-                                                 f"http {{ access_log off; {paths} {server} }}", encoding="utf-8")
-        self.spawn("/usr/sbin/nginx", "-e", "stderr", "-c", self.path("nginx.conf"))
-        wait_until(lambda: os.path.exists(self.path("pid")), "nginx")
+        self.start_nginx(server)
 
         def begin(token, method, target, body=None):
             context = ssl.create_default_context(cafile=self.path("api.crt"))

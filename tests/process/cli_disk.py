@@ -9,7 +9,6 @@ With GOSSIP_DISK_MINUTES=N, test_left_alone takes so long, on volumes of 64 MiB.
 
 import contextlib
 import fcntl
-import functools
 import json
 import os
 import pty
@@ -28,7 +27,7 @@ import unittest
 import strace_faults
 from cli_retention import ALL, RetentionFixture
 from clients import Clients, request
-from fixture import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, Connection, environment, wait_until
+from fixture import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, Connection, environment, in_namespaces, wait_until
 from set_back import set_back
 
 MIB = 1 << 20
@@ -37,20 +36,7 @@ EVERY_CASE = os.environ.get("GOSSIP_CRASH_ALL") == "1"
 LIMIT = ("--store-max", "4MiB")
 
 
-def with_mounts(test):
-    """Runs the test in a mount namespace of its own."""
-    @functools.wraps(test)
-    def outside(self):
-        if "GOSSIP_DISK_MOUNTS" in os.environ:
-            test(self)
-            return
-        if subprocess.run(["unshare", "-Urm", "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("no mount namespace of our own")
-        done = subprocess.run(["unshare", "-Urm", sys.executable, __file__, GOSSIP, test.__name__],
-                              env={**os.environ, "GOSSIP_DISK_MOUNTS": "1"},
-                              capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-    return outside
+with_mounts = in_namespaces("-m")
 
 
 class DiskTest(RetentionFixture):

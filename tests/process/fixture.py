@@ -4,6 +4,7 @@ Nodes listen on ports of loopback that the system chooses. Nothing is waited for
 a test waits, it waits for something to happen, and gives up after a minute.
 """
 
+import functools
 import http.client
 import json
 import os
@@ -142,6 +143,25 @@ def wait_until(condition, what):
         if time.monotonic() > end:
             raise AssertionError("has not come about: " + what)
         select.select([], [], [], 0.02)
+
+
+def in_namespaces(options):
+    """Runs a test in a new process, which has the namespaces that these options of unshare name."""
+    def decorate(test):
+        @functools.wraps(test)
+        def outside(self):
+            unshare = ["unshare", "-Ur", options]
+            if "GOSSIP_IN_NAMESPACES" in os.environ:
+                test(self)
+                return
+            if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
+                self.skipTest("no namespaces of our own")
+            done = subprocess.run([*unshare, sys.executable, sys.argv[0], GOSSIP, test.__name__],
+                                  env={**os.environ, "GOSSIP_IN_NAMESPACES": "1", "PATH": os.environ["PATH"] + ":/usr/sbin"},
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        return outside
+    return decorate
 
 
 class CommandFixture(unittest.TestCase):

@@ -11,6 +11,7 @@ scripts = {
   'cli_config': {'quick': true},
   'cli_conventions': {'quick': true},
   'cli_cost': {},
+  'cli_deployed': {'timeout': 300},
   'cli_defaults': {'quick': true},
   'cli_dev': {'alone': true},
   'cli_events': {'timeout': 600, 'priority': 10},

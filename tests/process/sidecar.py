@@ -6,7 +6,7 @@ import re
 import secrets
 import subprocess
 
-from fixture import OK, OWN_ADDRESS, PATIENCE, CommandFixture, environment, gossip
+from fixture import OK, OWN_ADDRESS, PATIENCE, CommandFixture, environment, gossip, wait_until
 
 READER, FLAGS, WRITER, WRONG = (secrets.token_hex(16) for _ in range(4))
 LINES = f"{READER} read\n{FLAGS} write flag/ user/\n{WRITER} write\n"
@@ -63,6 +63,14 @@ class SidecarFixture(CommandFixture):
 
         self.addCleanup(end)
         return process
+
+    def start_nginx(self, server):
+        paths = "".join(f"{kind}_temp_path {self.root}/{kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        with open(self.path("nginx.conf"), "w", encoding="utf-8") as file:
+            file.write(f"daemon off; master_process off; pid {self.root}/pid; events {{}} "
+                       f"http {{ access_log off; map_hash_bucket_size 128; {paths} {server} }}")
+        self.spawn("/usr/sbin/nginx", "-e", self.path("nginx.log"), "-c", self.path("nginx.conf"))
+        wait_until(lambda: os.path.exists(self.path("pid")), "nginx")
 
     def lines(self, name):
         try:

@@ -109,6 +109,14 @@ void bearer_refuse(struct exchange *exchange)
                      "send one of the node's --api-tokens, as `Authorization: Bearer TOKEN`");
 }
 
+/* RFC 6750, section 3. */
+const char *bearer_challenge(const struct exchange *exchange)
+{
+    return connection_header(exchange->connection, "Authorization")
+               ? "Bearer realm=\"gossip\", error=\"invalid_token\""
+               : "Bearer realm=\"gossip\"";
+}
+
 /* If the client has gone, we no longer know its token. It was never told that the write is done. */
 static bool may_still_write(void *context, uint64_t ticket, const char *key)
 {

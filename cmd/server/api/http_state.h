@@ -101,6 +101,9 @@ void bearer_read_token(struct exchange *exchange);
 bool bearer_lacks_token(const struct exchange *exchange);
 void bearer_refuse(struct exchange *exchange);
 
+/* The header WWW-Authenticate for that response. */
+const char *bearer_challenge(const struct exchange *exchange);
+
 /* Closes the connections that have shown no token in time. Call this after a run, so that a stall
  * of the node costs no caller its place. now is from before that run. */
 void bearer_drop_anonymous(struct http *http, uint64_t now);

@@ -24,6 +24,12 @@ enum {
     /* A file's times are coarse, so a second change may leave them as they are. We read a file
      * again until it is so old. */
     SETTLED_MS = 2000,
+    /* cp and editors empty a file, and then write it in parts. So a change counts only when the
+     * file has been quiet for a moment, or after DOUBT_MS. An empty or missing file always gets
+     * that long. */
+    QUIET_MS = 100,
+    DOUBT_MS = 1000,
+    DOUBT_LOOK_MS = 20,
     FAULT_SIZE = 192,
 };
 
@@ -42,6 +48,7 @@ struct tokens {
     bool is_settled;
     uint64_t looked_ms;
     uint64_t read_ms;
+    uint64_t doubt_ms; /* Since when the file may be half written; 0: it is not. */
     char fault[FAULT_SIZE];
 };
 
@@ -128,8 +135,9 @@ static const char *add_line(struct permits *permits, char *line)
         return "after the token comes the word read or write";
     permit.may_write = *word == 'w';
     identify(token, strlen(token), permit.id);
-    if (find(permits, permit.id))
-        return "an earlier line has the same token; put all its prefixes on one line";
+    for (size_t i = 0; i < permits->count; i++) /* find() takes constant time, which is slow. */
+        if (memcmp(permits->items[i].id, permit.id, sizeof(permit.id)) == 0)
+            return "an earlier line has the same token; put all its prefixes on one line";
     if (permits->count == PERMITS_MAX)
         return "there are more than 1024 tokens";
     items = realloc(permits->items, (permits->count + 1) * sizeof(permit));
@@ -202,6 +210,18 @@ static int read_open(int file, const struct stat *status, struct permits *permit
     return error;
 }
 
+/* Whether the path still leads to a file that has no name any more. Only a mount of that one file
+ * does so, and it never shows the new file. A descriptor in /dev/fd has no real path. */
+static bool is_left_behind(const char *path, const struct stat *status)
+{
+    char *real = status->st_nlink == 0 ? realpath(path, NULL) : NULL;
+    struct stat now;
+    bool is = real && stat(real, &now) == 0 && now.st_nlink == 0;
+
+    free(real);
+    return is;
+}
+
 /* NOT_FOUND if there is no file. The caller clears permits in any case. */
 static int read_file(struct tokens *tokens, struct permits *permits, char ret_fault[FAULT_SIZE])
 {
@@ -210,7 +230,13 @@ static int read_file(struct tokens *tokens, struct permits *permits, char ret_fa
 
     tokens->read_ms = now_ms();
     if (file >= 0 && fstat(file, &tokens->status) == 0) {
-        error = read_open(file, &tokens->status, permits, ret_fault);
+        error =
+            is_left_behind(tokens->path, &tokens->status)
+                ? refuse(GOSSIP_ERR_INVALID,
+                         "it is mounted by itself, and was replaced or removed outside; mount its "
+                         "folder, and start the node again",
+                         ret_fault)
+                : read_open(file, &tokens->status, permits, ret_fault);
     } else {
         error = refuse(errno == ENOENT || errno == ENOTDIR ? GOSSIP_ERR_NOT_FOUND
                        : errno == EACCES                   ? GOSSIP_ERR_PERMISSION
@@ -233,7 +259,7 @@ int tokens_open(const char *path, struct tokens **ret_tokens)
     char fault[FAULT_SIZE];
     int error;
 
-    if (tokens && (tokens->path = file_anchor(file_system_real(), path)) != NULL)
+    if (tokens && (tokens->path = file_absolute(path)) != NULL)
         error = read_file(tokens, &tokens->permits, fault);
     else
         error = refuse(GOSSIP_ERR_NOMEM, strerror(ENOMEM), fault);
@@ -267,13 +293,27 @@ static bool may_have_changed(struct tokens *tokens)
     if (now == tokens->looked_ms)
         return false;
     tokens->looked_ms = now;
+    if (tokens->doubt_ms != 0 && now >= tokens->read_ms + DOUBT_LOOK_MS)
+        return true;
     if (stat(tokens->path, &status) < 0)
         status = (struct stat){0};
     return status.st_dev != before->st_dev || status.st_ino != before->st_ino ||
            status.st_size != before->st_size || status.st_mode != before->st_mode ||
-           status.st_ctim.tv_sec != before->st_ctim.tv_sec ||
+           status.st_nlink != before->st_nlink || status.st_ctim.tv_sec != before->st_ctim.tv_sec ||
            status.st_ctim.tv_nsec != before->st_ctim.tv_nsec ||
            (!tokens->is_settled && now >= tokens->read_ms + LOOK_MS);
+}
+
+/* Call this after each reading. is_news: the file says something else than what is in force. */
+static void note_doubt(struct tokens *tokens, bool is_news)
+{
+    const struct stat *status = &tokens->status;
+    uint64_t changed_ms =
+        (uint64_t)status->st_ctim.tv_sec * 1000 + (uint64_t)status->st_ctim.tv_nsec / 1000000;
+    uint64_t since_ms = tokens->doubt_ms != 0 ? tokens->doubt_ms : tokens->read_ms;
+    bool is_fresh = status->st_size == 0 || now_wall_ms() < changed_ms + QUIET_MS;
+
+    tokens->doubt_ms = is_news && is_fresh && tokens->read_ms < since_ms + DOUBT_MS ? since_ms : 0;
 }
 
 bool tokens_refresh(struct tokens *tokens, struct log *log)
@@ -293,6 +333,11 @@ bool tokens_refresh(struct tokens *tokens, struct log *log)
     is_news =
         strcmp(fault, tokens->fault) != 0 ||
         (!is_refused && memcmp(permits.hash, tokens->permits.hash, sizeof(permits.hash)) != 0);
+    note_doubt(tokens, is_news);
+    if (tokens->doubt_ms != 0) {
+        clear_permits(&permits);
+        return false;
+    }
     memcpy(tokens->fault, fault, sizeof(fault));
     if (is_news && is_refused) {
         log_begin(log, MESSAGE_TOKENS_REFUSED);
@@ -316,7 +361,12 @@ bool tokens_refresh(struct tokens *tokens, struct log *log)
 
 uint64_t tokens_due_ms(const struct tokens *tokens)
 {
-    return tokens->looked_ms + LOOK_MS;
+    return tokens->doubt_ms != 0 ? tokens->read_ms + DOUBT_LOOK_MS : tokens->looked_ms + LOOK_MS;
+}
+
+bool tokens_are_in_doubt(const struct tokens *tokens)
+{
+    return tokens && tokens->doubt_ms != 0;
 }
 
 const char *tokens_fault(const struct tokens *tokens)

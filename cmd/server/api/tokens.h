@@ -26,8 +26,12 @@ void tokens_close(struct tokens *tokens); /* NULL is allowed. */
  * permits; the old ones are then freed. */
 bool tokens_refresh(struct tokens *tokens, struct log *log);
 
-/* When to call that again at the latest, while clients are connected. */
+/* When to call that again at the latest, while clients are connected or the file is in doubt. */
 uint64_t tokens_due_ms(const struct tokens *tokens);
+
+/* Whether the file has just changed, and may be half written. Then nobody is served, and nobody is
+ * refused, for a second at most. tokens may be NULL. */
+bool tokens_are_in_doubt(const struct tokens *tokens);
 
 /* Why the present file is not in force; NULL if it is. tokens may be NULL. */
 const char *tokens_fault(const struct tokens *tokens);

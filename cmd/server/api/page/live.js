@@ -33,7 +33,8 @@ class LivePage {
     try {
       const response = await fetch(`v1/live${query}`, {signal: AbortSignal.timeout(ASKING.patienceMs)});
       const answer = await response.json();
-      return response.ok ? {answer} : {trouble: `The node answers: ${answer.error}; ${answer.hint}`};
+      if (response.ok) return {answer};
+      return {trouble: answer.hint ? `The node answers: ${answer.error}; ${answer.hint}` : 'The node does not answer'};
     } catch {
       return {trouble: 'The node does not answer'};
     }
