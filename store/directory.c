@@ -13,6 +13,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "gossip/base/least.h"
 #include "gossip/base/options.h"
 #include "gossip/directory.h"
 #include "gossip/format/identity.h"
@@ -30,8 +31,9 @@
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,
-    /* For a name server's answer about a way to the inviter. No look-up begins after that time. */
-    WAY_PATIENCE_S = 1,
+    /* For a name server's answer about a way to the inviter. After that time we begin with no
+       further name. */
+    WAY_PATIENCE_MS = 1000,
     /* The structs ended here when this call was new. */
     OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
     NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
@@ -327,8 +329,8 @@ static int open_store(struct opening *opening, struct gossip_directory *director
     return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
 }
 
-/* A usual look-up asks for a name both with and without the domains of the search list. This is
- * the form that the resolver asks for first. */
+/* A usual look-up asks for a name both with and without the domains of the search list. These
+ * options ask only for the likelier form. */
 static unsigned long first_form_only(const char *text, unsigned long options)
 {
     if (memchr(text, '.', strcspn(text, ":")) != NULL)
@@ -341,31 +343,35 @@ static unsigned long first_form_only(const char *text, unsigned long options)
 
 /* Nobody has asked for the host name in a plain invitation, so silent name servers must not hold up
  * each start for long. Each gets one second for one question, and the other forms of the name are
- * tried only if the servers answer. The limits in _res belong to this thread. musl ignores them. */
+ * tried only if a server answers. The limits in _res belong to this thread. musl ignores them. */
 static int resolve_briefly(struct opening *opening, const char *text,
                            struct gossip_address *ret_addresses)
 {
     struct gossip_time *time = gossip_system_time();
+    uint64_t begun_ms = time->ops->monotonic_ms(time);
     unsigned long options;
-    int count = 0;
+    int count;
     int seconds;
     int attempts;
 
     if (opening->names_end_ms == 0)
-        opening->names_end_ms = time->ops->monotonic_ms(time) + WAY_PATIENCE_S * UINT64_C(1000);
+        opening->names_end_ms = begun_ms + WAY_PATIENCE_MS;
+    if (begun_ms >= opening->names_end_ms)
+        return 0;
     if ((_res.options & RES_INIT) == 0)
         (void)res_init(); /* After a failure the look-up fails too, or takes its usual time. */
     options = _res.options;
     seconds = _res.retrans;
     attempts = _res.retry;
-    _res.retrans = WAY_PATIENCE_S;
+    _res.retrans = WAY_PATIENCE_MS / 1000;
     _res.retry = 1;
-    for (unsigned i = 0;
-         i < 2 && count <= 0 && time->ops->monotonic_ms(time) < opening->names_end_ms; i++) {
-        _res.options = i == 0 ? first_form_only(text, options) : options;
-        count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
-    }
+    _res.options = first_form_only(text, options);
+    count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
     _res.options = options;
+    /* If that took less than a second for each server, one of them has answered. */
+    if (count <= 0 && time->ops->monotonic_ms(time) - begun_ms + WAY_PATIENCE_MS / 10 <
+                          most((uint64_t)_res.nscount, 1) * WAY_PATIENCE_MS)
+        count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
     _res.retrans = seconds;
     _res.retry = attempts;
     return count;

@@ -50,7 +50,7 @@ class Engine(Driver):
         self.is_behind = False  # A slice was too short: settle again without a wait.
         self._unsent: deque[tuple[Reply[str], Write, int]] = deque()
         self._calls = 0  # Each call that writes is a client, so that it waits for no other's condition.
-        self._conditions: dict[int, Reply[str]] = {}  # By ticket.
+        self._conditions: dict[int, tuple[Reply[str], float]] = {}  # By ticket, with the end of the call's time.
         self._tickets: dict[int, tuple[Reply[str], Write]] = {}
         self._waits: list[tuple[Reply[bool], bytes, float]] = []
         self._views: list[_View] = []
@@ -62,7 +62,7 @@ class Engine(Driver):
     @property
     def deadline(self) -> float:
         """When to settle at the latest."""
-        return min((end for _, _, end in self._waits), default=math.inf)
+        return min((end for *_, end in [*self._waits, *self._conditions.values()]), default=math.inf)
 
     def settle(self) -> None:
         """Hands out what the last run of the node has brought."""
@@ -72,7 +72,7 @@ class Engine(Driver):
         self._lacks = None
         self._retry_gets()
         self._views = [view for view in self._views if self._advance(view)]
-        self._withdraw_abandoned()
+        self._withdraw_conditions()
         self._pop_results()
         self._waits = [wait for wait in self._waits if self._goes_on(*wait)]
         self._readers = [reader for reader in self._readers if self._serve(reader)]
@@ -137,18 +137,21 @@ class Engine(Driver):
         if result >= 0:
             self._tickets[ticket.value] = reply, write
             if write.is_conditional:
-                self._conditions[ticket.value] = reply
+                is_timed = write.limit_ms and not write.timeout_ms
+                self._conditions[ticket.value] = reply, self.now() + write.limit_ms / 1000 if is_timed else math.inf
         elif result == Limit.code and any(not sent.received_by for _, sent in self._tickets.values()):
             return False
         else:
             reply.fail(of_code(result, str(write)))
         return True
 
-    def _withdraw_abandoned(self) -> None:
-        """A condition that nobody waits for would still hold back the later writes of its key."""
-        for ticket, reply in self._conditions.items():
-            if reply.is_abandoned and self.library.withdraw(self.node, ticket):
-                self.is_behind = True
+    def _withdraw_conditions(self) -> None:
+        """A condition that nobody waits for would still hold back the later writes of its key. And the
+        time of a whole call also runs while the node has just started, unlike that of a condition."""
+        now = self.now() + 1e-6
+        for ticket in [ticket for ticket, (reply, end) in self._conditions.items() if reply.is_abandoned or end <= now]:
+            del self._conditions[ticket]
+            self.is_behind |= self.library.withdraw(self.node, ticket)
 
     def _pop_results(self) -> None:
         result = c.gossip_result()

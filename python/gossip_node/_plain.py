@@ -214,7 +214,8 @@ class Node(BaseNode):
 
         At a node that lacks its values, a condition waits for them: it raises TimedOut after timeout,
         or NotYet if they stop coming, and nothing is written. A node that is cut off judges by what it
-        has and logs a warning, unless complete=True.
+        has and logs a warning, unless complete=True. Only with complete=True does timeout also run while a
+        node that has just started waits for its first peer.
         """
         write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl,
                          has_condition(if_match, if_absent))

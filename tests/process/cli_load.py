@@ -120,7 +120,7 @@ class LoadTest(CommandFixture):
         self.begin()
         binary = [b"\xff\xfe\x01%c" % i for i in range(3)]
         for values, is_loaded in (([b"text", *binary], True), ([b"text", binary[0]], True),
-                                  ([b"text", b"more", binary[0]], False), ([b"longer!", *binary], False)):
+                                  ([b"longer!", *binary], False)):
             table = {f"crc/{i}": b64(value) for i, value in enumerate(values)}
             data = json.dumps([{"key": key, "value": value} for key, value in table.items()]).encode()
             expected = {key: value.encode() for key, value in table.items()}
@@ -129,6 +129,11 @@ class LoadTest(CommandFixture):
             else:
                 self.check(self.load(data), NO, b"", "all values look like base64")
             self.assertEqual(self.loads(data, expected, "--encoding", "text").err, "")
+
+    def test_text_beside_a_binary_value_is_no_table_of_checksums(self):
+        self.begin()
+        self.check(self.load(b'{"key":"a","value":"dGV4dA=="}\n{"key":"b","value":"bW9yZQ=="}\n{"key":"c","value":"//4BAg=="}\n'),
+                   NO, b"", "all values look like base64")
 
     def test_keys_that_stay_in_base64_get_a_warning(self):
         self.begin()

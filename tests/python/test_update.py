@@ -231,7 +231,7 @@ def test_pruned_names_the_argument_of_python(place, node):
 
 
 @contextlib.asynccontextmanager
-async def node_without_values(place):
+async def node_without_values(place, **options):
     """n2 of aio, which may write but never gets its values."""
     with gossip_node.Node(place.folder / "n1", name="n1", founds=True, **QUICK) as first:
         gossip("join", first.invite(), "--dir", place.folder / "n2", "--name", "n2")
@@ -239,8 +239,9 @@ async def node_without_values(place):
         (place.folder / "shared").mkdir()
         place.serve("n2", writers=place.folder / "shared")
     async with (await gossip_node.aio.connect(place.folder / "shared") if place.is_remote
-                else gossip_node.aio.Node(place.folder / "n2", **QUICK)) as node:
-        await node.publish(b"")
+                else gossip_node.aio.Node(place.folder / "n2", **QUICK | options)) as node:
+        if not options:
+            await node.publish(b"")
         yield node
 
 
@@ -289,5 +290,33 @@ def test_reads_and_writes_pass_many_conditions(place):
             assert not any(task.done() for task in waiting)
             for task in waiting:
                 task.cancel()
+
+    place.loop.run_until_complete(asyncio.wait_for(main(), PATIENCE / 2))
+
+
+@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
+def test_a_repeat_and_a_leaving_beside_a_waiting_condition(place):
+    async def main():
+        async with node_without_values(place) as node, await gossip_node.aio.connect(place.folder / "n2") as operator:
+            dot = await node.put("k", b"1", if_absent=True, once="first")
+            waiting = await begun(node.put("k", b"", if_absent=True, complete=True))
+            assert await node.put("k", b"1", if_absent=True, once="first", timeout=0.01) == dot
+            behind = await begun(node.put("k", b"2"))
+            await node.token()
+            leaving = await begun(operator.ask("POST /v1/leave"))
+            while not (await node.status()).get("leaving"):
+                await asyncio.sleep(0.01)
+            waiting.cancel()
+            assert (await behind, (await leaving)["dot"]) == ("n2:3", "n2:4")
+
+    place.loop.run_until_complete(asyncio.wait_for(main(), PATIENCE / 2))
+
+
+@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
+def test_the_timeout_of_a_node_tells_the_outcome_during_its_start(place, patient):
+    async def main():
+        async with node_without_values(place, alone_after="10min", timeout=0.05) as node:
+            with pytest.raises(gossip_node.TimedOut, match="Nothing was written"):
+                await node.put("k", b"", if_absent=True)
 
     place.loop.run_until_complete(asyncio.wait_for(main(), PATIENCE / 2))

@@ -290,11 +290,7 @@ static bool waits_with_once(const struct gossip *gossip)
 {
     for (const struct publication *request = gossip->next; request != NULL;
          request = request->next) {
-        struct gossip_input input = {.payload = request->payload,
-                                     .payload_size = request->size,
-                                     .terms = request->terms,
-                                     .once = request->payload + request->size,
-                                     .once_size = request->once_size};
+        struct gossip_input input = queue_input(request);
         struct once_event before;
 
         if (request->once_size > 0 &&

@@ -1,9 +1,11 @@
 #include "gossip/library/writes/conditions.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/crypto.h"
 #include "gossip/base/least.h"
+#include "gossip/history/once.h"
 #include "gossip/library/handle.h"
 #include "gossip/sync/readiness.h"
 
@@ -24,8 +26,9 @@ static bool is_paused(const struct gossip *gossip)
            readiness_judges_from_ms(gossip->node) != UINT64_MAX;
 }
 
-/* A plain write waits out such a pause whatever its timeout, and so does a conditional one. A write
- * that asks only for the node's values does not, nor one that its client has given up. */
+/* A plain write waits out such a pause whatever its timeout, and so does a conditional one. But the
+ * timeout runs on for a write with `complete` or GOSSIP_NEVER, and for one whose client has gone.
+ */
 static uint64_t end_ms(const struct gossip *gossip, const struct publication *publication)
 {
     const struct conditions *conditions = &gossip->conditions;
@@ -82,12 +85,35 @@ static void note_progress(struct gossip *gossip)
 
 /* Two things keep writes in order: a common client, and within the program a common key. */
 enum bond { BOND_CLIENT, BOND_KEY, BONDS };
-enum { SLOTS = 512 };
+enum { FEW_SLOTS = 64 };
 
-/* A set of clients and keys. The first write of each stands for it, so the set needs no memory. */
+/* A hash set of clients and keys, in which the first write of each stands for it. Without memory it
+ * has only few slots, and is slower. */
 struct bonds {
-    struct publication *slots[BONDS][SLOTS];
+    struct publication **slots; /* slot_count for each bond. */
+    size_t slot_count;
+    struct publication *few[BONDS * FEW_SLOTS];
+    /* A leaving keeps its place among all writes of the program. */
+    bool has_program;
+    bool has_leaving;
 };
+
+static void bonds_begin(struct bonds *bonds, size_t count)
+{
+    *bonds = (struct bonds){
+        .slots = count > FEW_SLOTS ? calloc(BONDS * count, sizeof(struct publication *)) : NULL,
+        .slot_count = count};
+    if (bonds->slots == NULL) {
+        bonds->slots = bonds->few;
+        bonds->slot_count = FEW_SLOTS;
+    }
+}
+
+static void bonds_end(struct bonds *bonds)
+{
+    if (bonds->slots != bonds->few)
+        free(bonds->slots);
+}
 
 static bool has_bond(const struct publication *publication, enum bond bond)
 {
@@ -97,13 +123,13 @@ static bool has_bond(const struct publication *publication, enum bond bond)
            publication->terms->key[0] != '\0';
 }
 
-static size_t slot_of(const struct publication *publication, enum bond bond)
+static struct publication **slot_of(const struct bonds *bonds,
+                                    const struct publication *publication, enum bond bond)
 {
     const char *key = bond == BOND_KEY ? publication->terms->key : NULL;
+    uint64_t hash = key != NULL ? gossip_table_hash(key, strlen(key)) : publication->client;
 
-    return (key != NULL ? gossip_table_hash(key, strlen(key))
-                        : gossip_table_hash(&publication->client, sizeof(publication->client))) %
-           SLOTS;
+    return &bonds->slots[bond * bonds->slot_count + hash % bonds->slot_count];
 }
 
 /* The program and the sockets number their clients each by themselves. */
@@ -117,7 +143,7 @@ static bool is_bound(const struct bonds *bonds, const struct publication *public
 {
     if (!has_bond(publication, bond))
         return false;
-    for (const struct publication *at = bonds->slots[bond][slot_of(publication, bond)]; at != NULL;
+    for (const struct publication *at = *slot_of(bonds, publication, bond); at != NULL;
          at = at->same_slot[bond]) {
         if (bond == BOND_KEY ? strcmp(at->terms->key, publication->terms->key) == 0
                              : has_same_client(at, publication))
@@ -126,16 +152,36 @@ static bool is_bound(const struct bonds *bonds, const struct publication *public
     return false;
 }
 
+static bool must_follow(const struct bonds *bonds, const struct publication *publication)
+{
+    if (queue_is_leaving(publication)
+            ? bonds->has_program
+            : bonds->has_leaving && publication->requester == REQUESTER_PROGRAM)
+        return true;
+    return is_bound(bonds, publication, BOND_CLIENT) || is_bound(bonds, publication, BOND_KEY);
+}
+
 static void add_bonds(struct bonds *bonds, struct publication *publication)
 {
+    bonds->has_program |= publication->requester == REQUESTER_PROGRAM;
+    bonds->has_leaving |= queue_is_leaving(publication);
     for (enum bond bond = 0; bond < BONDS; bond++) {
         if (has_bond(publication, bond) && !is_bound(bonds, publication, bond)) {
-            struct publication **slot = &bonds->slots[bond][slot_of(publication, bond)];
+            struct publication **slot = slot_of(bonds, publication, bond);
 
             publication->same_slot[bond] = *slot;
             *slot = publication;
         }
     }
+}
+
+/* Whether the write only repeats an earlier one. If the store fails, the core will report that. */
+static bool is_repeat(struct gossip *gossip, const struct publication *publication)
+{
+    struct gossip_input input = queue_input(publication);
+    struct once_event before;
+
+    return publication->once_size > 0 && once_find(gossip->node, &input, &before) != 0;
 }
 
 /* The core refuses a write whose limit is over, unless it repeats a once key. But the core is not
@@ -145,40 +191,44 @@ static void refuse_overdue(struct gossip *gossip)
 {
     bool is_starting = !gossip_node_may_publish(gossip->node);
     struct publication *before = NULL;
-    struct bonds earlier = {0};
+    struct bonds earlier;
 
+    bonds_begin(&earlier, gossip->waiting);
     for (struct publication *at = gossip->first, *next; at != NULL; at = next) {
-        bool is_limited = is_conditional(at) && at->due_ms != UINT64_MAX &&
+        bool is_limited = is_conditional(at) && at->due_ms != UINT64_MAX && !at->is_repeat &&
                           !is_bound(&earlier, at, BOND_CLIENT) &&
-                          (is_starting || is_bound(&earlier, at, BOND_KEY));
+                          (is_starting || must_follow(&earlier, at));
 
         next = at->next;
         if (is_limited && end_ms(gossip, at) <= gossip->node->now_ms) {
-            queue_refuse(gossip, before, at, GOSSIP_ERR_NOT_FOUND);
-            continue;
-        }
-        if (is_limited)
+            at->is_repeat = !is_starting && is_repeat(gossip, at);
+            if (!at->is_repeat) {
+                queue_refuse(gossip, before, at, GOSSIP_ERR_NOT_FOUND);
+                continue;
+            }
+        } else if (is_limited)
             gossip->conditions.due_ms = least(gossip->conditions.due_ms, end_ms(gossip, at));
         add_bonds(&earlier, at);
         before = at;
     }
+    bonds_end(&earlier);
 }
 
 /* Returns whether any write waits. */
 static bool move_waiting_back(struct gossip *gossip)
 {
-    uint64_t judged_ms = readiness_judges_from_ms(gossip->node);
     struct publication *held = NULL;
     struct publication **held_end = &held;
     struct publication **front_end = &gossip->first;
-    struct bonds waiting = {0};
+    struct bonds waiting;
 
+    bonds_begin(&waiting, gossip->waiting);
     for (struct publication *at = gossip->first; at != NULL; at = at->next) {
-        uint64_t until_ms = wait_end_ms(gossip, at, judged_ms);
+        uint64_t until_ms = wait_end_ms(gossip, at, gossip->conditions.judged_ms);
 
         if (gossip->node->now_ms < until_ms) {
             gossip->conditions.due_ms = least(gossip->conditions.due_ms, until_ms);
-        } else if (!is_bound(&waiting, at, BOND_CLIENT) && !is_bound(&waiting, at, BOND_KEY)) {
+        } else if (at->is_repeat || !must_follow(&waiting, at)) {
             *front_end = at;
             front_end = &at->next;
             continue;
@@ -187,23 +237,45 @@ static bool move_waiting_back(struct gossip *gossip)
         gossip->last = *held_end = at;
         held_end = &at->next;
     }
+    bonds_end(&waiting);
     *held_end = NULL;
     *front_end = held;
     gossip->next = gossip->first;
     return held != NULL;
 }
 
+/* Whether the last sort still holds. Most turns of a node that catches up change nothing here. */
+static bool is_sorted(const struct gossip *gossip)
+{
+    const struct conditions *conditions = &gossip->conditions;
+
+    return conditions->ticket == gossip->ticket && gossip->node->now_ms < conditions->due_ms &&
+           conditions->is_paused == is_paused(gossip) &&
+           conditions->may_publish == gossip_node_may_publish(gossip->node) &&
+           conditions->judged_ms == readiness_judges_from_ms(gossip->node) &&
+           gossip->next == gossip->first;
+}
+
 void conditions_sort(struct gossip *gossip)
 {
+    struct conditions *conditions = &gossip->conditions;
+    bool was_sorted;
+
     if (gossip->first == NULL || !may_get_values(gossip)) {
-        gossip->conditions.ticket = 0;
+        conditions->ticket = 0;
         return;
     }
+    was_sorted = is_sorted(gossip);
     note_progress(gossip);
-    gossip->conditions.ticket = gossip->ticket;
-    gossip->conditions.due_ms = UINT64_MAX;
-    refuse_overdue(gossip);
-    if (move_waiting_back(gossip))
+    if (!was_sorted) {
+        conditions->ticket = gossip->ticket;
+        conditions->due_ms = UINT64_MAX;
+        conditions->may_publish = gossip_node_may_publish(gossip->node);
+        conditions->judged_ms = readiness_judges_from_ms(gossip->node);
+        refuse_overdue(gossip);
+        conditions->has_waiting = move_waiting_back(gossip);
+    }
+    if (conditions->has_waiting)
         (void)health_poll_values(gossip); /* Makes peers list all that they have. */
 }
 
@@ -211,12 +283,16 @@ bool conditions_withdraw(struct gossip *gossip, uint64_t ticket, size_t count)
 {
     struct publication *before = NULL;
     bool has_withdrawn = false;
+    size_t left = count;
 
     if (check_readable(gossip) < 0 || gossip->first != gossip->next || !may_get_values(gossip))
         return false;
-    for (struct publication *at = gossip->first, *next; at != NULL; at = next) {
+    for (struct publication *at = gossip->first, *next; at != NULL && left > 0; at = next) {
+        bool is_meant = at->result.ticket - ticket < count;
+
         next = at->next;
-        if (at->result.ticket - ticket >= count || !is_conditional(at)) {
+        left -= is_meant;
+        if (!is_meant || !is_conditional(at)) {
             before = at;
             continue;
         }
@@ -234,14 +310,7 @@ bool gossip_withdraw(struct gossip *gossip, uint64_t ticket)
 
 uint64_t conditions_deadline_ms(const struct gossip *gossip)
 {
-    uint64_t judged_ms;
-
     if (gossip->next == NULL || !may_get_values(gossip))
         return UINT64_MAX;
-    if (gossip->conditions.ticket != gossip->ticket ||
-        gossip->conditions.is_paused != is_paused(gossip))
-        return 0;
-    judged_ms = readiness_judges_from_ms(gossip->node); /* The last batch may have lost a peer. */
-    return least(gossip->conditions.due_ms,
-                 judged_ms > gossip->node->now_ms ? judged_ms : UINT64_MAX);
+    return is_sorted(gossip) ? gossip->conditions.due_ms : 0;
 }

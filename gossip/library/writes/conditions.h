@@ -12,6 +12,9 @@ struct publication;
 
 struct conditions {
     uint64_t ticket;    /* The last one that conditions_sort() has seen. */
+    bool may_publish;   /* What it has seen of the node then: gossip_node_may_publish(), */
+    uint64_t judged_ms; /* and readiness_judges_from_ms(). */
+    bool has_waiting;
     uint64_t due_ms;    /* When a wait may end by time. */
     uint64_t progress;  /* A number that changes while events or a floor arrive, */
     uint64_t moved_ms;  /* and when it last did. */

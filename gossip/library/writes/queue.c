@@ -123,7 +123,7 @@ static int read_terms(const struct gossip *gossip, const struct gossip_publicati
     return error;
 }
 
-static bool is_leaving(const struct publication *publication)
+bool queue_is_leaving(const struct publication *publication)
 {
     return publication != NULL && publication->terms != NULL && publication->terms->leaves;
 }
@@ -137,7 +137,7 @@ static void append(struct gossip *gossip, struct publication *publication)
     gossip->last = publication;
     if (gossip->next == NULL)
         gossip->next = publication;
-    gossip->leavings += is_leaving(publication);
+    gossip->leavings += queue_is_leaving(publication);
     gossip->waiting++;
     gossip->shares[publication->share].waiting++;
     gossip->shares[publication->share].bytes += bytes_of(publication);
@@ -151,7 +151,7 @@ static void take_out(struct gossip *gossip, struct publication *before,
     *(before == NULL ? &gossip->first : &before->next) = publication->next;
     if (gossip->last == publication)
         gossip->last = before;
-    gossip->leavings -= is_leaving(publication);
+    gossip->leavings -= queue_is_leaving(publication);
     gossip->waiting--;
     gossip->shares[publication->share].waiting--;
     gossip->shares[publication->share].bytes -= bytes_of(publication);
@@ -242,7 +242,7 @@ bool host_is_leaving(const struct gossip *gossip)
 
 bool queue_awaits_mending(const struct gossip *gossip)
 {
-    return is_leaving(gossip->next) && gossip->options.transport != NULL &&
+    return queue_is_leaving(gossip->next) && gossip->options.transport != NULL &&
            !leaving_may_begin(gossip->node);
 }
 
@@ -253,8 +253,8 @@ static bool may_overtake(const struct publication *publication, bool *is_ordered
 {
     bool is_programs = publication->requester == REQUESTER_PROGRAM;
 
-    *is_ordered |= is_programs && is_leaving(publication);
-    return !is_leaving(publication) && !(is_programs && *is_ordered);
+    *is_ordered |= is_programs && queue_is_leaving(publication);
+    return !queue_is_leaving(publication) && !(is_programs && *is_ordered);
 }
 
 bool queue_can_overtake(const struct gossip *gossip)
@@ -345,6 +345,16 @@ void queue_review(struct gossip *gossip,
         else
             queue_refuse(gossip, before, at, GOSSIP_ERR_PERMISSION);
     }
+}
+
+struct gossip_input queue_input(const struct publication *publication)
+{
+    return (struct gossip_input){.kind = GOSSIP_INPUT_PUBLISH,
+                                 .payload = publication->payload,
+                                 .payload_size = publication->size,
+                                 .terms = publication->terms,
+                                 .once = publication->payload + publication->size,
+                                 .once_size = publication->once_size};
 }
 
 bool queue_begin_next(struct gossip *gossip)

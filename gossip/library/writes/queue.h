@@ -34,10 +34,16 @@ struct publication {
      * is saved, for the receipts. */
     uint64_t due_ms;
     bool was_incomplete; /* Its condition was judged while the node lacked its values. */
+    bool is_repeat;      /* Its time is over, but it will only get the result of its once key. */
     size_t size;
     size_t once_size;  /* 0: it has no once key. */
     uint8_t payload[]; /* Followed by the once key. */
 };
+
+bool queue_is_leaving(const struct publication *publication); /* NULL is allowed. */
+
+/* A publication as once_find() takes it. */
+struct gossip_input queue_input(const struct publication *publication);
 
 /* Whether the next publication is to be written. Ends it if it is withdrawn. */
 bool queue_begin_next(struct gossip *gossip);
