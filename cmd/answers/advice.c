@@ -63,6 +63,11 @@ void advice_add(const struct subject *subject, const char *step, size_t index,
             add_directory(subject, ret_text);
         else if (takes(&step, "{name}"))
             text_add(ret_text, has_peer ? peer.name : "this node");
+        else if (takes(&step, "{lan}"))
+            text_add(ret_text,
+                     subject->has_lan
+                         ? "let the firewalls pass the broadcasts of --lan, at UDP port 17001"
+                         : "use --lan at all nodes");
         else if (takes(&step, "{address}"))
             text_add(ret_text, address);
         else if (has_peer && takes(&step, "{member}"))

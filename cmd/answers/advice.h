@@ -13,7 +13,8 @@
  *   {name}     the name of the member with this index
  *   {member}   the same as an argument: its key, if another member has its name too
  *   {address}  its last known address
- *   {remove}   how to remove it, which may take another node */
+ *   {remove}   how to remove it, which may take another node
+ *   {lan}      what to do about --lan, which this node may have already */
 void advice_add(const struct subject *subject, const char *step, size_t index,
                 struct text *ret_text);
 

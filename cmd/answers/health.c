@@ -106,7 +106,7 @@ static const char *explain_unheard(const struct subject *subject, size_t index,
     if (has_stopped)
         return "start it; if it is gone, {remove}";
     return "start it or mend the network; if it has a new address, name that with --join, or "
-           "use --lan at both nodes; if it is gone, {remove}";
+           "{lan}; if it is gone, {remove}";
 }
 
 const char *health_explain(const struct subject *subject, size_t index,

@@ -11,7 +11,6 @@
 #include "cmd/answers/plain_retention.h"
 #include "cmd/answers/problems.h"
 #include "cmd/answers/verdict.h"
-#include "cmd/answers/warnings.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 #include "gossip/base/hex.h"
@@ -383,7 +382,7 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
         text_print(ret_text,
                    "and %zu that are out or have left, or are expired; --former lists them\n",
                    former);
-    warnings_add_lines(subject, strlen("warning  "), ret_text);
+    verdict_add_warnings(subject, strlen("warning  "), ret_text);
     add_stops(subject, is_narrow, ret_text);
     add_joins(subject, ret_text);
     add_strangers(subject, ret_text);
@@ -679,7 +678,7 @@ static void add_writing(const struct subject *subject, const struct gossip_autho
     } else if (host_is_leaving(subject->gossip)) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_add(ret_text, "; ");
-        problem_text(PROBLEM_LEAVING, ret_text);
+        problem_text(subject, PROBLEM_LEAVING, true, ret_text);
     } else if (stats->read_only) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_print(ret_text, ": %s; %s", subject_full(subject).cause, subject_full(subject).remedy);
@@ -709,16 +708,21 @@ static void add_stamps(const struct subject *subject, struct text *ret_text)
 static void add_rare_steps(const struct subject *subject, struct text *ret_text)
 {
     const char *label = "rarely";
+    struct text steps = {0};
     bool has[PROBLEMS];
 
     problems_look(subject, has);
-    for (const char *at = ALONE_RARELY; has[PROBLEM_ALONE] && *at; label = "") {
+    if (has[PROBLEM_ALONE])
+        advice_add(subject, ALONE_RARELY, SIZE_MAX, &steps);
+    ret_text->failed = ret_text->failed || steps.failed;
+    for (const char *at = steps.data; !steps.failed && at && *at; label = "") {
         size_t size = strcspn(at, "\n") + 1;
 
         colour_add_label(ret_text, subject->colour, label);
         text_add_bytes(ret_text, at, size);
         at += size;
     }
+    text_clear(&steps);
 }
 
 static void add_process(const struct subject *subject, struct text *ret_text)
@@ -805,7 +809,7 @@ void plain_status(const struct subject *subject, struct text *ret_text)
     add_held(subject, &stats, ret_text);
     add_peers(subject, ret_text);
     add_progress(subject, ret_text);
-    warnings_add_lines(subject, LABEL_WIDTH, ret_text);
+    verdict_add_warnings(subject, LABEL_WIDTH, ret_text);
     add_rare_steps(subject, ret_text);
     add_home(subject, ret_text);
     plain_retention(subject, ret_text);

@@ -58,6 +58,8 @@ struct subject {
     enum folding folding;                /* Of members; names has that of authors. */
     int slowest_reader; /* The process whose stream needs the oldest event; 0: unknown; -1: no
                            stream does. */
+    bool is_real;       /* The node runs, and its addresses are those of this machine. */
+    bool has_lan;       /* --lan. */
     bool colour;        /* Use colours in text for people. */
 };
 

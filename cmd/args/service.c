@@ -27,16 +27,19 @@ const char *service_name(const char *path)
                : NULL;
 }
 
-const char *service_start_command(const char *path)
+const char *service_start_step(const char *path)
 {
-    static char command[sizeof(struct shell_word) + 32];
+    static char step[2 * sizeof(struct shell_word) + 128];
+    struct shell_word word = shell_word(service_name(path) ? service_name(path) : path);
 
     if (service_name(path))
-        snprintf(command, sizeof(command), "sudo systemctl start gossip@%s",
-                 shell_word(service_name(path)).text);
+        snprintf(step, sizeof(step),
+                 "see why with `sudo journalctl -u gossip@%s`, and start it with `sudo systemctl "
+                 "start gossip@%s`",
+                 word.text, word.text);
     else
-        snprintf(command, sizeof(command), "gossip node --dir %s", shell_word(path).text);
-    return command;
+        snprintf(step, sizeof(step), "start it with `gossip node --dir %s`", word.text);
+    return step;
 }
 
 /* Looks for the files prefix NAME suffix. */
@@ -102,8 +105,9 @@ static void refuse(struct command_line *line, const struct services *services)
     const char *verb = line->command->name;
 
     if (strcmp(verb, "node") == 0)
-        complain("node: this machine's node in %s is a service; `%s` starts it", services->first,
-                 service_start_command(services->first));
+        complain("node: this machine's node in %s is a service; `sudo systemctl start gossip@%s` "
+                 "starts it",
+                 services->first, shell_word(service_name(services->first)).text);
     else
         complain("%s: %s; to use %s, add --dir %s%s", verb,
                  services->count > 1 ? "this machine's nodes are services"

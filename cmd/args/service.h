@@ -13,8 +13,9 @@
 /* The NAME of the service that has its node in path, as a part of path; NULL if it is no such. */
 const char *service_name(const char *path);
 
-/* The command that starts the node in path; lent until the next call. */
-const char *service_start_command(const char *path);
+/* How to start the node in path; lent until the next call. A service that has failed would only
+ * fail again, so its step begins with the journal. */
+const char *service_start_step(const char *path);
 
 /* For a verb that would use the default directory, usual. If only a service has a node, this gives
  * a verb that changes nothing the service's directory, and ends any other verb. Returns true in

@@ -1,5 +1,5 @@
 /*
- * The text for a full disk, in answers, in `status` and in the log.
+ * The texts for a full disk and for lost files, in answers, in `status` and in the log.
  */
 #ifndef CMD_FULL_DISK_H
 #define CMD_FULL_DISK_H
@@ -10,5 +10,15 @@
 /* A node treats this like a full disk. */
 #define NO_DESCRIPTOR_REMEDY                                                                       \
     "close some files, or raise `ulimit -n`; the node then goes on by itself"
+
+/* The same holds for a store that is stranded (enum store_files). */
+#define STRANDED "a file of the store was deleted or replaced, and no copy could be made yet"
+#define STRANDED_REMEDY                                                                            \
+    "do not stop the node; make room for a copy of the store in its directory, and let the "       \
+    "node's user write there: the node then rescues its writes, and ends"
+
+#define DIRECTORY_GONE_REMEDY                                                                      \
+    "if the directory was renamed, give it its name back, or start the node with the new one; if " \
+    "it was removed, let other members catch up before you stop the node"
 
 #endif

@@ -108,6 +108,33 @@ void screen_add_line(struct screen *screen, const char *line)
         text_add(&screen->frame, "\x1b[0m>");
 }
 
+void screen_add_wrapped(struct screen *screen, const char *line, size_t indent)
+{
+    size_t size = strcspn(line, "\n");
+    struct text row = {0};
+
+    for (size_t left = 0; screen->columns > 2 * indent; left = indent) {
+        size_t end = fit(line, size, screen->columns - left);
+        size_t blank = end;
+
+        while (end < size && blank > indent && line[blank] != ' ')
+            blank--;
+        end = blank > indent ? blank : end;
+        row.size = 0;
+        text_print(&row, "%*s%.*s", (int)left, "", (int)end, line);
+        screen->frame.failed |= row.failed;
+        screen_add_line(screen, row.failed ? "" : row.data);
+        end += line[end] == ' ';
+        if (end == 0 || end >= size) {
+            text_clear(&row);
+            return;
+        }
+        line += end;
+        size -= end;
+    }
+    screen_add_line(screen, line);
+}
+
 enum exit_code screen_show(struct screen *screen)
 {
     enum exit_code code = EXIT_MEMORY;

@@ -44,6 +44,9 @@ void screen_measure(struct screen *screen);
  * terminal otherwise. */
 void screen_add_line(struct screen *screen, const char *line);
 
+/* The same, but what does not fit goes on in the next lines, after so many blanks. */
+void screen_add_wrapped(struct screen *screen, const char *line, size_t indent);
+
 /* Replaces what the screen shows by the added lines. Errors as above. */
 enum exit_code screen_show(struct screen *screen);
 

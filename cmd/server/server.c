@@ -40,6 +40,11 @@ enum {
     /* At boot an interface may get its address, and a resolver its network, after we start. */
     ADDRESS_WAIT_MS = 10000,
     ADDRESS_TRY_MS = 200,
+    /* Whoever removes a socket may be removing its whole directory, which a new file would hinder.
+     */
+    SOCKET_GONE_MS = 2000,
+    SOCKET_LOOK_MS = 500,
+    SOCKET_RETRY_MS = 60000,
 };
 
 #define COMES_LATE "the address may come late, as that of a VPN; this waits up to %d s"
@@ -308,6 +313,7 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
                 .advertise = address_is_any(&server->advertised) ? NULL : options->advertise,
                 .keep = options->keep,
                 .unheard_ms = options->unheard_ms,
+                .has_lan = options->is_lan,
                 .period_ms = options->node.period_ms,
                 .faults = server->allows_faults ? server->transport : NULL},
             &server->api);
@@ -672,7 +678,8 @@ static int run_gossip(struct gossip_server *server, bool is_last)
                      (struct subject){.gossip = server->gossip,
                                       .identity = server->identity,
                                       .transport = server->transport,
-                                      .home = &server->home},
+                                      .home = &server->home,
+                                      .has_lan = server->options.is_lan},
                      gossip_system_time(), server->log);
     return error;
 }
@@ -689,6 +696,42 @@ static struct http *open_door(const struct gossip_server *server, size_t index)
 {
     return index == API_BEARER && tokens_are_in_doubt(server->tokens) ? NULL
                                                                       : server->doors[index].http;
+}
+
+/* Cleaners of temporary files remove sockets, and nobody could even stop the node then. */
+static int keep_sockets(struct gossip_server *server)
+{
+    uint64_t now = now_ms();
+
+    if (now < server->doors_ms)
+        return GOSSIP_OK;
+    server->doors_ms = now + SOCKET_LOOK_MS;
+    for (size_t i = API_OPERATOR; i <= API_READER; i++) {
+        struct door *door = &server->doors[i];
+
+        if (!door->http || !listener_is_gone(&door->directory) ||
+            host_store_files(server->gossip, false) != STORE_FILES_KEPT)
+            door->remake_ms = 0;
+        else if (door->remake_ms == 0)
+            door->remake_ms = now + SOCKET_GONE_MS;
+        if (door->remake_ms == 0 || door->remake_ms > now)
+            continue;
+        door->remake_ms = now + SOCKET_RETRY_MS;
+        if (listener_replace(&door->directory, i != API_OPERATOR, door->listener) < 0)
+            continue;
+        door->remake_ms = 0;
+        if (!http_listen_again(door->http))
+            return GOSSIP_ERR_NOMEM;
+    }
+    return GOSSIP_OK;
+}
+
+static int sockets_timeout_ms(const struct gossip_server *server)
+{
+    for (size_t i = API_OPERATOR; i <= API_READER; i++)
+        if (server->doors[i].remake_ms != 0)
+            return timeout_until(server->doors_ms);
+    return -1;
 }
 
 static int http_timeouts_ms(struct gossip_server *server)
@@ -784,6 +827,7 @@ int gossip_server_timeout_ms(struct gossip_server *server)
         return 0; /* The run tells. */
     timeout_ms = earlier(gossip_timeout_ms(server->gossip), http_timeouts_ms(server));
     timeout_ms = earlier(timeout_ms, http_tcp_timeout_ms(server->page.server));
+    timeout_ms = earlier(timeout_ms, sockets_timeout_ms(server));
     timeout_ms = earlier(timeout_ms, joins_timeout_ms(server->joins));
     timeout_ms = earlier(timeout_ms, lan_timeout_ms(&server->lan));
     timeout_ms = earlier(timeout_ms, api_prune_timeout_ms(server->api));
@@ -827,6 +871,8 @@ static int run_turn(struct gossip_server *server, int wait_ms)
     if (error == GOSSIP_OK)
         lan_run(&server->lan, waits[WAIT_LAN].revents != 0, server->gossip, &server->bound,
                 server->log);
+    if (error == GOSSIP_OK)
+        error = keep_sockets(server);
     note_work(server, "joins");
     if (error == GOSSIP_OK && (waits[WAIT_PAGE].revents != 0 || is_page_due))
         error = http_tcp_run(server->page.server);
@@ -897,17 +943,44 @@ static void drain(struct gossip_server *server)
     }
 }
 
+static const char *step_after(const struct gossip_server *server, enum store_files files,
+                              struct explanation *step)
+{
+    char store[PATH_MAX];
+
+    switch (files) {
+    case STORE_FILES_STRANDED:
+        return "the writes that were only in the lost file are gone, unless other members have "
+               "them; run gossip verify, or restore a backup";
+    case STORE_FILES_CHECKPOINTED:
+        return "start the node again, and delete no file of a store that is in use";
+    case STORE_FILES_COPIED:
+        snprintf(store, sizeof(store), "%s/" DIRECTORY_STORE, server->directory.path);
+        node_files_tell_rescued(store, step);
+        return step->text;
+    default:
+        return "look at the disk and the memory, and start the node again";
+    }
+}
+
 int server_end(struct gossip_server *server)
 {
     int error = server->error;
+    enum store_files files;
 
     /* Commit and answer what was accepted before the end. */
     if (error == GOSSIP_OK) {
         api_refuse_publications(server->api);
         error = run_gossip(server, true);
     }
+    files = host_store_files(server->gossip, true);
+    if (error == GOSSIP_OK && files > STORE_FILES_MOVED)
+        error = GOSSIP_ERR_IO;
     if (error < 0)
         api_fail(server->api, error);
+    /* A stop that was asked for has lost nothing then, and needs no step. */
+    if (server->error == GOSSIP_OK && files == STORE_FILES_CHECKPOINTED)
+        error = GOSSIP_OK;
     if (error == GOSSIP_ERR_DAMAGED)
         log_failure(server, error, "run gossip verify");
     else if (error == GOSSIP_ERR_CLONED)
@@ -916,7 +989,7 @@ int server_end(struct gossip_server *server)
             "nothing if this is a copy that was started by accident; if you want this one, end the "
             "other first, or make this one a node of its own with gossip recover --new-key");
     else if (error < 0)
-        log_failure(server, error, "look at the disk and the memory, and start the node again");
+        log_failure(server, error, step_after(server, files, &(struct explanation){0}));
     /* A client that keeps its connection open must not delay the goodbyes. */
     host_send_rest(server->gossip);
     drain(server);

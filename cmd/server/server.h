@@ -30,6 +30,7 @@ struct door {
     struct directory directory; /* Without a path: it has none. */
     int listener;
     struct http *http;
+    uint64_t remake_ms; /* Its socket is gone: when to make it again. 0: it is there. */
 };
 
 /* A running node. The fields are in the order in which they are opened. */
@@ -57,6 +58,7 @@ struct gossip_server {
     struct log *log;
     struct api *api;
     struct door doors[API_ASKERS];
+    uint64_t doors_ms; /* When to look at their sockets again. */
     struct port probes;
     struct port page;
     struct troubles troubles;

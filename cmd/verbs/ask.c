@@ -364,6 +364,19 @@ static void tell_notice(const char notice[HTTP_NOTICE_SIZE])
     memcpy(last, notice, strlen(notice) + 1);
 }
 
+/* A question that a node answers at once may still get the usual minute. The user learns why. */
+static void tell_of_silence(const struct ask *ask, struct client *client, const char *path)
+{
+    enum { SILENCE_MS = 4000 };
+
+    if (strcmp(ask->method, "GET") == 0 && client->patience_ms == 0 && !client->until_ms &&
+        !ask->quiet && !ask->outlasts && !ask->seen && !ask->out &&
+        !client_answers_within(client, SILENCE_MS))
+        complain("the node on %s has not answered for %d s; it may be frozen, or wait for its "
+                 "disk; this waits on, and gives up after a minute of silence",
+                 path, SILENCE_MS / 1000);
+}
+
 static enum exit_code ask_node(const struct ask *ask, struct client *client,
                                const struct directory *directory, struct tries *tries)
 {
@@ -377,6 +390,7 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
     }
     if (ask->writes)
         tell_wait(ask, client, directory);
+    tell_of_silence(ask, client, directory->path);
     error = client_head(client, &head);
     if (error < 0)
         return complain_of_silence(ask, client, directory->path, error, false, tries);
@@ -507,13 +521,14 @@ __attribute__((noinline)) static void complain_of_no_socket(const struct directo
     else if (node_files_have_only_socket(directory->descriptor))
         complain(ONLY_SOCKET, path);
     else if (lock_find_holder(lock.text, &pid))
-        complain("process %ld has %s open and serves no socket; if it is just starting, run "
+        complain("process %ld has %s open and serves no socket; if it is just starting, or if its "
+                 "socket was removed, run "
                  "`gossip wait --dir %s up`" LINK_SERVER,
                  pid, path, shell_word(path).text);
     else
-        complain("no node is running on %s; start it with `%s`, or if it is just starting, wait "
+        complain("no node is running on %s; %s, or if it is just starting, wait "
                  "for it: `gossip wait --dir %s up`",
-                 path, service_start_command(path), shell_word(path).text);
+                 path, service_start_step(path), shell_word(path).text);
 }
 
 static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)

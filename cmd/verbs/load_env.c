@@ -73,6 +73,7 @@ static bool read_bare(struct load_env *env, const char *start, bool is_exported)
 
     for (; !strchr("\r\n", *at) && (*at != '#' || !strchr(" \t", at[-1])); at++) {
         is_quoted ^= *at == '"';
+        env->has_variable |= at[0] == '$' && at[1] == '{' && at[-1] != '\\';
         end = strchr(" \t", *at) ? end : at + 1;
     }
     if (end == start)
@@ -112,6 +113,7 @@ static bool read_quoted(struct load_env *env, const char *at)
             return load_input_refuse(env->input, ENDS_WITH_BACKSLASH);
         if (is_escape && at[1] == 'n' && env->escape == 0)
             env->escape = env->input->number;
+        env->has_variable |= quote == '"' && at[0] == '$' && at[1] == '{';
         at += is_escape && strchr("\"\\$`", at[1]);
         text_add_char(&env->value, *at++);
     }
@@ -127,11 +129,18 @@ static bool read_quoted(struct load_env *env, const char *at)
                              "the whole value, and write \\\" for each one inside it");
 }
 
+/* Whether a bare value looks quoted by `printf %q`, or by the backticks of Node's dotenv. */
+static bool has_quoting(const char *value)
+{
+    return strchr(value, '\\') || value[0] == '`' || strncmp(value, "$'", 2) == 0;
+}
+
 static bool read_setting(struct load_env *env, const char *line, struct json_values *row)
 {
     const char *name;
     size_t size;
     const char *value = find_name(line, &name, &size);
+    bool is_bare;
 
     if (!value)
         return load_input_refuse(env->input, "this is no setting; write NAME=value, with a name of "
@@ -139,9 +148,14 @@ static bool read_setting(struct load_env *env, const char *line, struct json_val
     row->key = room_copy(name, size);
     env->value.size = 0;
     value = pass_blanks(value);
-    if (*value == '"' || *value == '\'' ? !read_quoted(env, value)
-                                        : !read_bare(env, value, name != pass_blanks(line)))
+    env->has_variable = false;
+    is_bare = *value != '"' && *value != '\'';
+    if (is_bare ? !read_bare(env, value, name != pass_blanks(line)) : !read_quoted(env, value))
         return false;
+    if (is_bare && has_quoting(room_text(&env->value)))
+        load_list_name(env->quoting, row->key);
+    if (env->has_variable)
+        load_list_name(env->variables, row->key);
     row->items = room_new(sizeof(*row->items));
     row->items[row->count++] =
         (struct json_value){.data = (uint8_t *)room_copy(room_text(&env->value), env->value.size),

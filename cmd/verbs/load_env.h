@@ -10,11 +10,14 @@
 /* Set input, and leave the rest zero. */
 struct load_env {
     struct load_input *input;
-    uint64_t escape; /* The first setting with \n in double quotes; or 0. */
+    uint64_t escape;                /* The first setting with \n in double quotes; or 0. */
+    char quoting[LOAD_LIST_SIZE];   /* The keys whose bare values look quoted in some other way. */
+    char variables[LOAD_LIST_SIZE]; /* Those in whose values a shell would expand ${NAME}. */
 
     /* The rest belongs to load_env.c. */
     struct text line;
     struct text value;
+    bool has_variable;
 };
 
 /* Whether a line begins with a name and =. */

@@ -158,6 +158,14 @@ void load_file_warn(const struct load_file *file, const char *name)
         complain("load: %s, line %" PRIu64 ": nothing is expanded, so \\n stays as it is written; "
                  "for a line break, put a real one between the quotes",
                  name, file->env.escape);
+    if (*file->env.quoting)
+        complain("load: %s: backslashes and backticks stay in the values of %s; if they are meant "
+                 "as quoting, write each value in single quotes, and load again",
+                 name, file->env.quoting);
+    if (*file->env.variables)
+        complain("load: %s: nothing is expanded, so ${...} stays in the values of %s; if it is "
+                 "meant so, put single quotes around them",
+                 name, file->env.variables);
     if (file->json.keyless > 0)
         complain("load: %s, line %" PRIu64 ": left out %" PRIu64 " object%s without a key, as the "
                  "frame of a view or an export" LOAD_OR_FLAT "%s",

@@ -824,6 +824,7 @@ static enum exit_code run(struct command_line *line)
 {
     struct recover_options options;
     struct recovering recovering = {0};
+    struct complaint complaint;
     enum exit_code code;
 
     if (!read_options(line, &options))
@@ -832,7 +833,11 @@ static enum exit_code run(struct command_line *line)
     if (code != EXIT_OK)
         return code;
     recovering.has_new_key = options.new_key;
-    code = recover(line, &options, &recovering);
+    code = exit_for(complain_of(node_files_check_rescued(recovering.directory.descriptor,
+                                                         recovering.directory.path, &complaint),
+                                &complaint));
+    if (code == EXIT_OK)
+        code = recover(line, &options, &recovering);
     if (code == EXIT_OK && options.keep_key)
         code = keep_key(line, &recovering);
     gossip_identity_destroy(recovering.identity);

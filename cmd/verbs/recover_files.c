@@ -14,8 +14,8 @@ enum { COPY_BLOCK = 65536, STAMPS_MAX = 100 };
 
 /* The files of a store, by the endings of their names. The database comes first: without it,
  * nobody opens the others. */
-static const char *const endings[] = {"",      "-wal",    "-shm",      "-journal",
-                                      ".side", ".marker", ".side.new", ".marker.new"};
+static const char *const endings[] = {"",        "-wal",      "-shm",        "-journal",    ".side",
+                                      ".marker", ".side.new", ".marker.new", RESCUED_ENDING};
 
 enum { ENDING_COUNT = sizeof(endings) / sizeof(endings[0]), NAME_SIZE = 128 };
 

@@ -18,6 +18,7 @@
 enum {
     REDRAW_MS = 1000,
     LATE_MS = 2000,      /* Say that the node does not answer. */
+    LABEL_COLUMNS = 9,   /* Of the first lines, such as "health". */
     NARROW_COLUMNS = 60, /* Below this, too little of a member's sentence would be left. */
     EVENT_ROWS = 5,      /* Many members leave so many rows to events, with their heading, */
     MEMBER_ROWS = 8,     /* unless fewer than these would be left for them. */
@@ -114,6 +115,11 @@ static enum exit_code draw(struct top *top)
 
     if (top->trouble.data)
         screen_add_line(screen, top->trouble.data);
+    /* Advice is of no use if it is cut off, but a few members must stay in sight too. */
+    for (; lines.count > 0 && rows_left(screen) > lines.count + MEMBER_ROWS; lines.count--) {
+        screen_add_wrapped(screen, lines.next, LABEL_COLUMNS);
+        lines.next = skip_line(lines.next);
+    }
     draw_lines(screen, &lines, 0, lines.count);
     members = draw_members(top, take_paragraph(&text));
     if (rows_left(screen) > 2) {

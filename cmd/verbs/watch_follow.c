@@ -655,9 +655,8 @@ static enum exit_code run_watch(struct watch *watch)
                    node_files_are_shared(watch->directory.descriptor)) {
             complain("no node is running on %s; wait for it with --reconnect", path);
         } else if (!met && !watch->reconnects) {
-            complain(
-                "no node is running on %s; start it with `%s`, or wait for it with --reconnect",
-                path, service_start_command(path));
+            complain("no node is running on %s; %s, or wait for it with --reconnect", path,
+                     service_start_step(path));
         } else if (!met) {
             complain("no node is running on %s; this waits for it to start", path);
             met = true;

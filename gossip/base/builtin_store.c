@@ -14,6 +14,15 @@ int builtin_store_check_process(struct gossip_store *store)
     return ((struct builtin_store *)store)->check_process(store);
 }
 
+enum store_files builtin_store_files(struct gossip_store *store, bool looks)
+{
+    struct builtin_store *builtin = (struct builtin_store *)store;
+
+    if (store->ops->explain != builtin_store_explain || builtin->files == NULL)
+        return STORE_FILES_KEPT;
+    return builtin->files(store, looks);
+}
+
 struct gossip_table *gossip_store_table(struct gossip_store *store)
 {
     if (store->ops->explain != builtin_store_explain)

@@ -8,13 +8,30 @@
 
 #include "gossip/store.h"
 
+/* Whether the next start would find what a store saves now. The last three states are final, but a
+ * stranded store still reaches one of the last two. */
+enum store_files {
+    STORE_FILES_KEPT,
+    STORE_FILES_MOVED, /* Its whole directory was removed or renamed. Saves go on. */
+    /* A file has lost its name, and the rescue has failed. Each save is FULL, also the one that has
+     * found the loss, although the open files have that one. */
+    STORE_FILES_STRANDED,
+    STORE_FILES_CHECKPOINTED, /* The database has all that the lost log held. Each save is IO. */
+    STORE_FILES_COPIED,       /* A copy beside the store has all. Each save is IO. */
+};
+
 /* A built-in store that can have a table embeds this as its first member. */
 struct builtin_store {
     struct gossip_store base;
     struct gossip_table *table; /* NULL: it has none. */
     const char *(*explain)(struct gossip_store *store);
     int (*check_process)(struct gossip_store *store);
+    enum store_files (*files)(struct gossip_store *store, bool looks); /* NULL: it has none. */
 };
+
+/* The state that the store knows. If looks, it first looks anew and rescues, which can take long.
+ */
+enum store_files builtin_store_files(struct gossip_store *store, bool looks);
 
 /* CHILD if a built-in store belongs to the parent of this process. */
 int builtin_store_check_process(struct gossip_store *store);

@@ -182,6 +182,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "ttl-damaged";
     case GOSSIP_NOTICE_INCOMPLETE:
         return "incomplete";
+    case GOSSIP_NOTICE_DIRECTORY_GONE:
+        return "directory-gone";
     case GOSSIP_NOTICE_STRANGER:
         return "stranger";
     case GOSSIP_NOTICE_REVIVED:

@@ -33,6 +33,16 @@ int handle_save_number(struct gossip_store *store, const char *name, uint64_t nu
     return store->ops->save(store, &record, 1);
 }
 
+bool handle_is_stranded(const struct gossip *gossip)
+{
+    return builtin_store_files(gossip->options.store, false) == STORE_FILES_STRANDED;
+}
+
+bool handle_is_mute(const struct gossip *gossip)
+{
+    return gossip->is_start_unsaved || handle_is_stranded(gossip);
+}
+
 int check_usable(const struct gossip *gossip)
 {
     return gossip->failed < 0 ? gossip->failed : builtin_store_check_process(gossip->options.store);

@@ -8,6 +8,7 @@
 #include "gossip/floors/arrivals.h"
 #include "gossip/library/admin/ways.h"
 #include "gossip/library/disk/floor_export.h"
+#include "gossip/library/disk/lost_files.h"
 #include "gossip/library/disk/room.h"
 #include "gossip/library/event_copy.h"
 #include "gossip/library/host.h"
@@ -86,6 +87,7 @@ struct gossip {
     struct gossip_retention retention; /* options.retention points here. */
     struct floor_export floor_export;
     struct room room;
+    struct lost_files lost_files;
     struct arrivals arrivals;
     struct ttl ttl;
     struct gossip_reader *readers; /* Also those of views and watches. */
@@ -130,6 +132,12 @@ int handle_step_time(struct gossip *gossip);
 
 /* Saves a number under a name, in a commit of its own. Errors as of the store. */
 int handle_save_number(struct gossip_store *store, const char *name, uint64_t number);
+
+/* Whether the store's files have lost their names, and are not rescued: disk/lost_files.h. */
+bool handle_is_stranded(const struct gossip *gossip);
+
+/* Whether the node must send nothing, because its next start may not remember this one. */
+bool handle_is_mute(const struct gossip *gossip);
 
 /* The error that has stopped the node for good, or CHILD. */
 int check_usable(const struct gossip *gossip);

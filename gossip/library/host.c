@@ -24,7 +24,7 @@ void host_switch_off(struct gossip *gossip, unsigned without)
 bool host_make_beacon(struct gossip *gossip, const struct gossip_address *from, unsigned round,
                       uint8_t *ret_data)
 {
-    return check_readable(gossip) >= 0 && !gossip->is_start_unsaved &&
+    return check_readable(gossip) >= 0 && !handle_is_mute(gossip) &&
            beacons_make(gossip->node, from, round, ret_data);
 }
 
@@ -113,6 +113,11 @@ void host_disown(struct gossip *gossip)
 const char *host_store_explanation(const struct gossip *gossip)
 {
     return gossip->options.store->ops->explain(gossip->options.store);
+}
+
+enum store_files host_store_files(const struct gossip *gossip, bool looks)
+{
+    return builtin_store_files(gossip->options.store, looks);
 }
 
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)

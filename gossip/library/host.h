@@ -7,6 +7,7 @@
 #ifndef GOSSIP_HOST_H
 #define GOSSIP_HOST_H
 
+#include "gossip/base/builtin_store.h"
 #include "gossip/base/bytes.h"
 #include "gossip/format/token.h"
 #include "gossip/library/admin/admit.h"
@@ -93,6 +94,9 @@ void host_disown(struct gossip *gossip);
 
 /* What the store says about its last failure. */
 const char *host_store_explanation(const struct gossip *gossip);
+
+/* As builtin_store_files(), for the node's store. */
+enum store_files host_store_files(const struct gossip *gossip, bool looks);
 
 /* Whether the present share has reached its limit of writes that wait for members' receipts. */
 bool unconfirmed_is_full(const struct gossip *gossip);

@@ -157,7 +157,7 @@ void host_send_rest(struct gossip *gossip)
     gossip->has_sent_rest = true;
     /* There is no node if gossip_create() has failed. */
     if (transport == NULL || gossip->node == NULL || check_usable(gossip) < 0 || gossip->is_stale ||
-        gossip->is_start_unsaved || gossip_node_take_rest(gossip->node, &effects) < 0 ||
+        handle_is_mute(gossip) || gossip_node_take_rest(gossip->node, &effects) < 0 ||
         effects.datagram_count == 0)
         return;
     transport->ops->send(transport, effects.datagrams, effects.datagram_count);

@@ -75,6 +75,7 @@ int gossip_timeout_ms(struct gossip *gossip)
     if (gossip->read_only && gossip->room.retry.due_ms < deadline)
         deadline = gossip->room.retry.due_ms;
     deadline = least(deadline, room_deadline_ms(gossip));
+    deadline = least(deadline, lost_files_deadline_ms(gossip));
     deadline = least(deadline, ttl_deadline_ms(gossip));
     deadline = least(deadline, unconfirmed_deadline_ms(gossip));
     deadline = least(deadline, conditions_deadline_ms(gossip));
@@ -143,7 +144,7 @@ static void show(struct gossip *gossip, const struct gossip_effects *effects)
 {
     struct gossip_transport *transport = gossip->options.transport;
 
-    if (transport != NULL && effects->datagram_count > 0 && !gossip->is_start_unsaved)
+    if (transport != NULL && effects->datagram_count > 0 && !handle_is_mute(gossip))
         transport->ops->send(transport, effects->datagrams, effects->datagram_count);
     notices_push_all(gossip, effects);
     for (size_t i = 0; i < effects->result_count; i++)
@@ -175,7 +176,8 @@ static void ask(struct gossip *gossip, struct gossip_effects *effects)
 {
     struct gossip_transport *transport = gossip->options.transport;
 
-    if (transport == NULL || effects->ask_count == 0 || gossip_node_is_cloned(gossip->node))
+    if (transport == NULL || effects->ask_count == 0 || gossip_node_is_cloned(gossip->node) ||
+        handle_is_stranded(gossip))
         return;
     transport->ops->send(transport, effects->datagrams, effects->ask_count);
     effects->datagrams += effects->ask_count;
@@ -290,5 +292,7 @@ int gossip_run(struct gossip *gossip)
     error = ways_work(gossip);
     if (error >= 0)
         error = ttl_work(gossip);
+    if (error >= 0)
+        error = lost_files_work(gossip);
     return error < 0 ? rebuild_after_error(gossip, error) : GOSSIP_OK;
 }

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "gossip/gossip.h"
@@ -23,7 +24,10 @@ struct statx {
         int64_t tv_sec;
         uint32_t tv_nsec;
     } stx_btime;
-    uint64_t rest[21];
+    uint64_t before_device[5];
+    uint32_t stx_dev_major;
+    uint32_t stx_dev_minor;
+    uint64_t rest[14];
 };
 
 static int statx(int at, const char *path, int flags, unsigned mask, struct statx *ret_status)
@@ -79,4 +83,20 @@ int file_identity_read(const char *path, struct file_identity *ret_identity,
         return file_failed(explanation, "/etc/machine-id", "open it");
     *ret_identity = identity;
     return GOSSIP_OK;
+}
+
+bool file_number_read(int directory, const char *name, struct file_number *ret_number)
+{
+    struct statx status;
+    struct stat old_status;
+
+    if (statx(directory, name, AT_SYMLINK_NOFOLLOW, STATX_INO, &status) == 0)
+        *ret_number = (struct file_number){status.stx_ino,
+                                           makedev(status.stx_dev_major, status.stx_dev_minor)};
+    else if ((errno == EPERM || errno == ENOSYS) &&
+             fstatat(directory, name, &old_status, AT_SYMLINK_NOFOLLOW) == 0)
+        *ret_number = (struct file_number){old_status.st_ino, old_status.st_dev};
+    else
+        return false;
+    return true;
 }

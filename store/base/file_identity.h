@@ -6,6 +6,7 @@
 
 #include "store/base/explanation.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* The device number is left out, because it may change with the next boot. */
@@ -20,5 +21,20 @@ struct file_identity {
  * PERMISSION, IO. */
 int file_identity_read(const char *path, struct file_identity *ret_identity,
                        struct explanation *explanation);
+
+/* Tells one file from all others, as long as it is open. */
+struct file_number {
+    uint64_t inode;
+    uint64_t device;
+};
+
+/* Looks a name up in an open directory, and follows no link. Returns false with errno. Unlike
+ * stat(), it does not make Linux write the file's inode at the next sync. */
+bool file_number_read(int directory, const char *name, struct file_number *ret_number);
+
+static inline bool file_number_is(struct file_number a, struct file_number b)
+{
+    return a.inode == b.inode && a.device == b.device;
+}
 
 #endif

@@ -125,6 +125,9 @@ char *file_absolute(const char *path);
 /* Ends the explanation of a FULL that is no full disk. */
 #define FILE_NO_DESCRIPTOR "the process has no free descriptor"
 
+/* Is in the explanation of a FULL from a store that is stranded. */
+#define FILE_NOT_RESCUED "was deleted or replaced, and what it holds is not rescued yet"
+
 /* Returns the enum gossip_error for an errno. A lack of descriptors is FULL. */
 int file_error(int number);
 

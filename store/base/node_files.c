@@ -168,14 +168,52 @@ bool node_files_are_shared(int directory)
            faccessat(directory, DIRECTORY_STORE, F_OK, 0) < 0;
 }
 
+void node_files_tell_rescued(const char *store, struct explanation *ret_explanation)
+{
+    const char *slash = strrchr(store, '/');
+    char directory[PATH_MAX];
+    char file[2 * PATH_MAX];
+
+    snprintf(directory, sizeof(directory), "%.*s", slash ? (int)(slash - store) : 1,
+             slash ? store : ".");
+    snprintf(file, sizeof(file), "%s/" DIRECTORY_KEY, directory);
+    if (strcmp(slash ? slash + 1 : store, DIRECTORY_STORE) != 0 || access(file, F_OK) != 0) {
+        explanation_set(ret_explanation,
+                        "all that was acknowledged is in the copy %s" RESCUED_ENDING
+                        "; move the store's other files away, and give the copy the store's name",
+                        store);
+        return;
+    }
+    snprintf(file, sizeof(file), "%s" RESCUED_ENDING, store);
+    explanation_set(ret_explanation,
+                    "all that was acknowledged is in a copy: run `gossip restore --dir %s %s`",
+                    shell_word(directory).text, shell_word(file).text);
+}
+
+int node_files_check_rescued(int directory, const char *path, struct complaint *complaint)
+{
+    int has = node_files_has(directory, path, DIRECTORY_STORE RESCUED_ENDING, complaint);
+    char store[PATH_MAX];
+    struct explanation step;
+
+    if (has != 1)
+        return has;
+    snprintf(store, sizeof(store), "%s/" DIRECTORY_STORE, path);
+    node_files_tell_rescued(store, &step);
+    return complaint_set(complaint, GOSSIP_ERR_INVALID, RESCUED_REFUSAL, store, step.text);
+}
+
 int node_files_check(int directory, const char *path, struct complaint *complaint)
 {
     int has_key = node_files_has(directory, path, DIRECTORY_KEY, complaint);
     int has_store =
         has_key < 0 ? has_key : node_files_has(directory, path, DIRECTORY_STORE, complaint);
+    int error = has_store < 0 ? has_store : GOSSIP_OK;
 
-    if (has_store < 0)
-        return has_store;
+    if (error == GOSSIP_OK && has_key)
+        error = node_files_check_rescued(directory, path, complaint);
+    if (error < 0)
+        return error;
     if (!has_key && !has_store &&
         node_files_has(directory, path, DIRECTORY_NEXT_KEY, complaint) == 1)
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,

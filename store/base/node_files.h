@@ -9,6 +9,7 @@
 #define GOSSIP_STORE_NODE_FILES_H
 
 #include "gossip/gossip.h"
+#include "store/base/explanation.h"
 #include "store/base/owner.h"
 
 #include <limits.h>
@@ -25,6 +26,12 @@
 #define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
 #define DIRECTORY_INVITER     "inviter"     /* The addresses of the node that has admitted it. */
 #define DIRECTORY_INVITER_ID  "inviter.id"  /* The public key of that node. */
+
+/* Beside a store: the copy that a process has made when the store's files lost their names. */
+#define RESCUED_ENDING ".rescued"
+#define RESCUED_REFUSAL                                                                            \
+    "%s: its files were deleted or replaced while in use; %s; or, to go on without those writes, " \
+    "move that copy away"
 
 /* What is wrong, where, and what to do next. It has room to name the longest path twice. */
 struct complaint {
@@ -59,7 +66,13 @@ int node_files_has(int directory, const char *path, const char *name, struct com
 /* Whether a node has used the directory for --readers or --writers, and it is no node's own. */
 bool node_files_are_shared(int directory);
 
-/* NOT_FOUND unless both the key and the SQLite store are there. */
+/* Says that a rescued copy stands beside the store at this path, and how to put it in place. */
+void node_files_tell_rescued(const char *store, struct explanation *ret_explanation);
+
+/* INVALID while there is such a copy: the store's files lack writes that were acknowledged. */
+int node_files_check_rescued(int directory, const char *path, struct complaint *complaint);
+
+/* NOT_FOUND unless both the key and the SQLite store are there; and the check above. */
 int node_files_check(int directory, const char *path, struct complaint *complaint);
 
 /* Reads the node's key. PERMISSION (also if others may use it), INVALID (not a key), FORGED,

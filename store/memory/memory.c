@@ -625,8 +625,8 @@ int gossip_memory_open(struct gossip_store **ret_store)
 
     if (store == NULL)
         return GOSSIP_ERR_NOMEM;
-    store->builtin =
-        (struct builtin_store){{&memory_ops}, &store->entries.base, memory_explain, check_process};
+    store->builtin = (struct builtin_store){
+        {&memory_ops}, &store->entries.base, memory_explain, check_process, NULL};
     memory_table_start(&store->entries, &store->builtin.base, &store->explanation);
     store->allocations_left = SIZE_MAX;
     store->onces.compare = compare_onces;

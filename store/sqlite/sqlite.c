@@ -13,6 +13,7 @@
 #include "store/sqlite/sqlite_backup.h"
 #include "store/sqlite/sqlite_database.h"
 #include "store/sqlite/sqlite_file.h"
+#include "store/sqlite/sqlite_names.h"
 #include "store/sqlite/sqlite_rows.h"
 
 struct sqlite_store {
@@ -20,11 +21,13 @@ struct sqlite_store {
     struct gossip_table table;
     struct sqlite_database database;
     struct sqlite_room room;
+    struct sqlite_names names;
     struct sqlite_rows *rows; /* NULL until the database is open. */
     int lock;                 /* From files->ops->lock(), or -1. */
     bool created;             /* This call has made the file: remove it if the rest fails. */
     bool is_loaded;           /* Somebody has looked at the records that are loaded at a start. */
     bool is_used;             /* Events were read, or something was saved: it was not refused. */
+    bool has_saved;           /* So this process may have acknowledged something. */
     bool is_pruned;           /* Somebody has asked to remove events. */
     bool was_full; /* A save has found no room, and make_room() has not succeeded since. */
     char *side_path;
@@ -114,6 +117,8 @@ static int begin_writing(struct sqlite_store *store)
         return error;
     if (store->database.failure != GOSSIP_OK)
         return store->database.failure;
+    if (store->names.state == STORE_FILES_STRANDED)
+        return GOSSIP_ERR_FULL;
     store->is_used = true;
     error = sqlite_file_renew(&store->database);
     if (error != GOSSIP_ERR_FULL || !store->database.is_migrating ||
@@ -144,7 +149,12 @@ static int save(struct sqlite_store *store, const struct gossip_commit *commit)
     if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
     error = save_rows(store, commit);
-    return error < 0 ? error : sqlite_room_end(&store->room, wants_short_log(&store->room, commit));
+    if (error < 0)
+        return error;
+    store->has_saved = true;
+    if (sqlite_names_check(&store->names, &store->room) > STORE_FILES_MOVED)
+        return store->database.failure != GOSSIP_OK ? store->database.failure : GOSSIP_ERR_FULL;
+    return sqlite_room_end(&store->room, wants_short_log(&store->room, commit));
 }
 
 static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
@@ -387,9 +397,20 @@ static int sqlite_check_process(struct gossip_store *base)
     return sqlite_rows_check_process(((struct sqlite_store *)base)->rows);
 }
 
+static enum store_files sqlite_files(struct gossip_store *base, bool looks)
+{
+    struct sqlite_store *store = (struct sqlite_store *)base;
+
+    if (!looks || !store->has_saved || sqlite_rows_check_process(store->rows) != GOSSIP_OK)
+        return store->names.state;
+    assert(!store->database.busy);
+    return sqlite_names_look(&store->names, &store->room);
+}
+
 /* ---- Opening. ---- */
 
-/* Resolves the symbolic links of an existing file, so that a file with two names has one lock. */
+/* Resolves the symbolic links of an existing file, so that a file with two names has one lock.
+ * If there is none, the path stays as it is. INVALID: there is only a rescued copy. */
 static int resolve(struct sqlite_database *database, const char *path, enum gossip_sqlite_mode mode)
 {
     struct file_system *files = database->files;
@@ -400,10 +421,15 @@ static int resolve(struct sqlite_database *database, const char *path, enum goss
         return database->path == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
     }
     error = files->ops->resolve(files, path, &database->path, &database->explanation);
-    if (error == GOSSIP_ERR_NOT_FOUND)
-        explanation_set(&database->explanation,
-                        "%s: there is no store; create one, or name its path", path);
-    return error;
+    if (error != GOSSIP_ERR_NOT_FOUND)
+        return error;
+    database->path = strdup(path);
+    error = database->path == NULL ? GOSSIP_ERR_NOMEM : sqlite_file_check_rescued(database);
+    if (error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_NOMEM)
+        return error;
+    explanation_set(&database->explanation, "%s: there is no store; create one, or name its path",
+                    path);
+    return GOSSIP_ERR_NOT_FOUND;
 }
 
 /* On failure *ret_lock stays as it is. */
@@ -442,6 +468,7 @@ static void destroy(struct sqlite_store *store)
 {
     if (store->lock >= 0)
         store->database.files->ops->unlock(store->database.files, store->lock);
+    sqlite_names_clear(&store->names);
     free(store->room.reserve_path);
     free(store->side_path);
     free(store->marker_path);
@@ -472,6 +499,10 @@ static void sqlite_close(struct gossip_store *base)
 
     assert(!store->database.busy);
     sqlite_backup_stop(base);
+    /* After a failure, closing writes nothing, and deletes no log that may be somebody else's. */
+    if (sqlite_files(base, true) != STORE_FILES_MOVED &&
+        sqlite_names_are_lost(&store->names, &store->database))
+        store->database.failure = GOSSIP_ERR_IO;
     /* If the new tables cannot be committed, the next start makes them. */
     if (!is_refused && store->database.failure == GOSSIP_OK &&
         sqlite_rows_check_process(store->rows) == GOSSIP_OK)
@@ -540,9 +571,9 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
 
     if (error == GOSSIP_OK) {
         store->builtin = (struct builtin_store){
-            {&sqlite_ops}, &store->table, sqlite_explain, sqlite_check_process};
+            {&sqlite_ops}, &store->table, sqlite_explain, sqlite_check_process, sqlite_files};
         store->table.ops = &table_ops;
-        store->lock = -1;
+        store->lock = store->names.directory = -1;
         error = sqlite_database_begin(&store->database, files);
     }
     if (error == GOSSIP_OK)
@@ -558,10 +589,14 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
             store->room.reserve_path == NULL)
             error = GOSSIP_ERR_NOMEM;
     }
+    if (error == GOSSIP_OK && mode != GOSSIP_SQLITE_CREATE)
+        error = sqlite_file_check_rescued(&store->database);
     if (error == GOSSIP_OK)
         error = judge_and_lock(store, mode);
     if (error == GOSSIP_OK)
         error = sqlite_file_open(&store->database);
+    if (error == GOSSIP_OK)
+        error = sqlite_names_start(&store->names, &store->database);
     if (error == GOSSIP_OK)
         error = sqlite_rows_prepare(&store->database, &store->rows);
     if (error == GOSSIP_OK) {
@@ -592,9 +627,8 @@ static int lock_for_removal(struct sqlite_database *database, const char *path, 
     int error = resolve(database, path, GOSSIP_SQLITE_OPEN);
     bool is_rest = false;
 
-    if (error == GOSSIP_ERR_NOT_FOUND) {
-        database->path = strdup(path);
-        error = database->path == NULL ? GOSSIP_ERR_NOMEM : sqlite_file_check_rest(database);
+    if (error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INVALID) {
+        error = sqlite_file_check_rest(database);
         is_rest = error == GOSSIP_OK;
     } else if (error == GOSSIP_OK) {
         error = sqlite_file_examine(database);

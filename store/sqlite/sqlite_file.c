@@ -13,6 +13,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/typed.h"
 #include "gossip/gossip.h"
+#include "store/base/node_files.h"
 #include "store/sqlite/checksum.h"
 #include "store/sqlite/migration.h"
 #include "store/sqlite/schema.h"
@@ -26,8 +27,8 @@ enum {
 };
 
 /* Everything that belongs to a database. The side file comes last. */
-static const char *const endings[] = {"-wal",        "-journal",  ".reserve", ".marker",
-                                      ".marker.new", ".side.new", ".side"};
+static const char *const endings[] = {"-wal",        "-journal",  ".reserve",     ".marker",
+                                      ".marker.new", ".side.new", RESCUED_ENDING, ".side"};
 enum { ENDINGS = sizeof(endings) / sizeof(endings[0]) };
 
 static bool is_beside(struct sqlite_database *database, const char *ending, int *error)
@@ -62,6 +63,32 @@ int sqlite_file_check_log(struct sqlite_database *database)
     int error = check_left(database, "-wal");
 
     return error == GOSSIP_OK ? check_left(database, "-journal") : error;
+}
+
+int sqlite_file_check_rescued(struct sqlite_database *database)
+{
+    struct explanation step;
+    int error;
+
+    if (!is_beside(database, RESCUED_ENDING, &error))
+        return error;
+    node_files_tell_rescued(database->path, &step);
+    explanation_set(&database->explanation, RESCUED_REFUSAL, database->path, step.text);
+    return GOSSIP_ERR_INVALID;
+}
+
+/* The copy of an earlier store must not keep a new one from being opened. */
+static int set_rescued_aside(struct sqlite_database *database)
+{
+    char *from = file_beside(database->path, RESCUED_ENDING);
+    char *to = file_beside(database->path, RESCUED_ENDING ".earlier");
+    int error = GOSSIP_ERR_NOMEM;
+
+    if (from != NULL && to != NULL && is_beside(database, RESCUED_ENDING, &error))
+        error = database->files->ops->rename(database->files, from, to, &database->explanation);
+    free(from);
+    free(to);
+    return error;
 }
 
 int sqlite_file_check_free(struct sqlite_database *database)
@@ -304,6 +331,8 @@ int sqlite_file_create(struct sqlite_database *database)
                     ? GOSSIP_ERR_NOMEM
                     : sqlite_file_discard(files, creating, &database->explanation);
 
+    if (error == GOSSIP_OK)
+        error = set_rescued_aside(database);
     if (error == GOSSIP_OK)
         error = files->ops->make(files, creating, &database->explanation);
     if (error == GOSSIP_OK) {

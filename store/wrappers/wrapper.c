@@ -232,6 +232,11 @@ static int wrapped_check_process(struct gossip_store *store)
     return builtin_store_check_process(((struct wrapper *)store)->inner);
 }
 
+static enum store_files wrapped_files(struct gossip_store *store, bool looks)
+{
+    return builtin_store_files(((struct wrapper *)store)->inner, looks);
+}
+
 static void wrapped_close(struct gossip_store *store)
 {
     struct gossip_store *inner = wrapper_of(store)->inner;
@@ -251,8 +256,11 @@ void wrapper_start(struct wrapper *wrapper, struct gossip_store *inner, wrapper_
                                         .close = wrapped_close},
                                 .inner = inner,
                                 .around = around};
-    wrapper->builtin = (struct builtin_store){
-        {&wrapper->ops}, gossip_store_table(inner), wrapped_explain, wrapped_check_process};
+    wrapper->builtin = (struct builtin_store){{&wrapper->ops},
+                                              gossip_store_table(inner),
+                                              wrapped_explain,
+                                              wrapped_check_process,
+                                              wrapped_files};
     if (abilities & GOSSIP_STORE_EVENTS) {
         wrapper->ops.read = wrapped_read;
         wrapper->ops.follow = wrapped_follow;

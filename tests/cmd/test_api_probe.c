@@ -175,8 +175,8 @@ static void test_evicted(void **state)
         run_world(world);
     assert_probe(
         node, "/readyz", 503,
-        "evicted: the cluster has evicted or removed this node; ask whoever looks after the "
-        "cluster. If it was only removed, stop it, and run `gossip join` with its --dir\n");
+        "evicted: the cluster has evicted this node, so nothing that it writes counts; ask whoever "
+        "looks after the cluster for an invitation, and join with a new directory\n");
     assert_int_equal(figure(node, "gossip_ready"), 0);
     assert_probe(&world->nodes[0], "/readyz", 200, "ready\n");
     destroy_world(world);

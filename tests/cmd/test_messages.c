@@ -203,7 +203,7 @@ static void test_notices(void **state)
         assert_false(taken >> message & 1);
         taken |= UINT64_C(1) << message;
     }
-    assert_int_equal(kind, GOSSIP_NOTICE_INCOMPLETE + 1);
+    assert_int_equal(kind, GOSSIP_NOTICE_DIRECTORY_GONE + 1);
 }
 
 /* No row is forgotten, no name is taken twice, and what must not be lost has no bound. */

@@ -336,6 +336,14 @@ class Top(Fixture):
             (top.type if isinstance(way, bytes) else top.signal)(way)
             self.assertEqual((top.end(), top.is_restored()), (OK, True), way)
 
+    def test_advice_is_whole_at_80_columns_and_stands_once(self):
+        self.start(self.n1, "--join", "127.0.0.1:9")
+        lines = self.top(self.n1).shows("^health +problem")
+        head = lines[:lines.index("")]
+        self.assertFalse([line for line in head if len(line) > 80 or line.endswith(">")], lines)
+        verdict = json.loads(gossip("status", "--dir", self.n1, "--json").out)["verdict"]
+        self.assertEqual(" ".join(" ".join(head).split()).count(verdict["step"]), 1, lines)
+
     def test_ctrl_z_restores_it_until_top_goes_on(self):
         self.start(self.n1)
         top = self.top(self.n1)

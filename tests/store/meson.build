@@ -19,6 +19,7 @@ programs = {
   'sqlite': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
   'sqlite_damage': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
   'sqlite_faults': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
+  'sqlite_names': {'sources': sqlite_fixture, 'suites': ['processes']},
   'sqlite_room': {'with': fast_lab, 'wrap': ['fsync'], 'suites': ['processes']},
   'store': {'with': fast_lab, 'sources': files('store_contract.c')},
   'store_edges': {'with': fast_lab, 'suites': ['processes']},

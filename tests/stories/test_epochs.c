@@ -12,7 +12,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/answers/warnings.h"
+#include "cmd/answers/verdict.h"
 #include "gossip/library/service.h"
 #include "gossip/members/short_token.h"
 #include "gossip/membership.h"
@@ -309,7 +309,7 @@ static void many_authors_are_a_warning(struct story *story)
 
     for (uint32_t i = 0; i < 8000; i++) {
         assert_int_equal(gossip_vclock_set(clock, i, 1), GOSSIP_OK);
-        assert_int_equal(warnings_add_lines(&subject, 0, &text), i == 7999);
+        assert_int_equal(verdict_add_warnings(&subject, 0, &text), i == 7999);
     }
     assert_non_null(strstr(text.data, "8000 authors"));
     text_clear(&text);

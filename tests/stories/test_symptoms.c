@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/answers/warnings.h"
+#include "cmd/answers/problems.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/host.h"
 
@@ -382,7 +382,7 @@ static void test_low_disks(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
         assert_int_equal(
-            warning_is_disk_low(
+            cause_is_disk_low(
                 (struct shown_volume){cases[i].size * 1000000, cases[i].free * 1000000},
                 &(struct gossip_room){.limit = cases[i].limit * 1000000,
                                       .files = cases[i].files * 1000000}),

@@ -247,6 +247,8 @@ struct subject api_subject(const struct api *api)
                                 pruner_timeout_ms(&api->pruner) >= 0 ? &api->pruner.keeping : NULL,
                             .slowest_reader = api_slowest_reader(api),
                             .tokens_fault = tokens_fault(api->options.tokens),
+                            .is_real = api->options.home != NULL && api->options.transport != NULL,
+                            .has_lan = api->options.has_lan,
                             .unheard_ms = api->options.unheard_ms};
 }
 

@@ -56,6 +56,7 @@ struct api_options {
     struct gossip_retention keep; /* The rules of --keep. All 0: prune only on request. */
     uint32_t period_ms;           /* As in gossip_options. */
     uint64_t unheard_ms;          /* A member that is unheard for so long is a problem; 0: never. */
+    bool has_lan;                 /* --lan. */
 };
 
 /* Copies options. What they point to must live as long as the api. NOMEM. */

@@ -63,6 +63,14 @@ void api_tell_incomplete(struct api_response *response)
                response->notice.size > 0 ? "; " : "");
 }
 
+/* A backup has no home: whoever reads one knows that it is old. */
+static bool is_stopped_among_others(const struct api *api)
+{
+    const struct subject subject = api_subject(api);
+
+    return !subject.transport && subject.home && subject_count_others(&subject) > 0;
+}
+
 void api_tell_completeness(struct api *api, const struct api_request *request,
                            struct api_response *response)
 {
@@ -70,8 +78,13 @@ void api_tell_completeness(struct api *api, const struct api_request *request,
 
     if (!request->route->reads_values || !is_read)
         return;
-    if (api_is_set(request, "complete") || is_complete(api))
-        response->complete = "yes";
-    else
+    if (!api_is_set(request, "complete") && !is_complete(api)) {
         api_tell_incomplete(response);
+        return;
+    }
+    response->complete = "yes";
+    if (api_is_set(request, "complete") && is_stopped_among_others(api))
+        text_print(&response->notice,
+                   "%sthe node is stopped, and other members may have newer values",
+                   response->notice.size > 0 ? "; " : "");
 }

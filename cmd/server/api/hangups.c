@@ -9,14 +9,20 @@ enum { AT_ONCE = 3 };
 
 static char listener_mark;
 
+bool hangups_listen(int hangups, int listener)
+{
+    struct epoll_event arrival = {.events = EPOLLIN | EPOLLET, .data = {.ptr = &listener_mark}};
+
+    return epoll_ctl(hangups, EPOLL_CTL_ADD, listener, &arrival) == 0;
+}
+
 int hangups_open(int also, int listener)
 {
     struct epoll_event event = {.events = EPOLLIN, .data = {.ptr = NULL}};
-    struct epoll_event arrival = {.events = EPOLLIN | EPOLLET, .data = {.ptr = &listener_mark}};
     int hangups = epoll_create1(EPOLL_CLOEXEC);
 
     if (hangups >= 0 && (epoll_ctl(hangups, EPOLL_CTL_ADD, also, &event) < 0 ||
-                         epoll_ctl(hangups, EPOLL_CTL_ADD, listener, &arrival) < 0)) {
+                         !hangups_listen(hangups, listener))) {
         close(hangups);
         return -1;
     }

@@ -10,6 +10,9 @@
  * when `also` is readable. -1: failed, see errno. */
 int hangups_open(int also, int listener);
 
+/* Watches a listener that has replaced the closed one. Returns false if the system refuses. */
+bool hangups_listen(int hangups, int listener);
+
 /* Watches descriptor until hangups_remove(). Over TCP a client that has gone looks like one that
  * has only ended its sending, so both count. Returns false if the system refuses, for example
  * without memory. */

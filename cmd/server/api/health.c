@@ -63,12 +63,12 @@ void api_handle_problems(struct api *api, const struct subject *subject,
         json_open(body, NULL);
         json_open_list(body, "problems");
     }
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+    for (enum finding i = 0; i < PROBLEMS; i++) {
         if (has[i] && request->plain) {
-            problem_text(i, body);
+            problem_text(subject, i, true, body);
             text_add(body, "\n");
         } else if (has[i]) {
-            json_put_string(body, NULL, problem_word(i));
+            json_put_string(body, NULL, finding_word(i));
         }
     }
     if (!request->plain) {

@@ -226,30 +226,44 @@ static void explain_alive(const struct lag_update *update, const struct gossip_p
     }
 }
 
+/* The library has decided whether a member is heard. This only adds how it came to be unheard. */
+static const char *why_unanswered(const struct subject *subject, size_t index,
+                                  const struct gossip_member *member, const struct lag *lag)
+{
+    if (health_state(subject, gossip_peer_count(subject->gossip)) > SHOWN_LEFT)
+        return "is not asked, since this node is out of the cluster";
+    if (health_state(subject, index) != SHOWN_UNHEARD)
+        return "has not answered yet, and is still asked";
+    if (member->is_absent)
+        return "is long away; nothing is kept for it";
+    if (host_has_stopped(subject->gossip, index))
+        return "does not answer: it has stopped";
+    return lag->heard_ms == UINT64_MAX ? "was not heard since this node started"
+                                       : "does not answer: it is down or cut off";
+}
+
 static void explain_peer(const struct lag_update *update, size_t index,
                          const struct gossip_member *member, const struct gossip_peer *peer,
                          struct lag *lag)
 {
-    enum reach state = subject_reach(update->subject, index, peer);
+    enum reach reach = subject_reach(update->subject, index, peer);
+    bool is_silent = reach == REACH_SILENT || host_has_stopped(update->subject->gossip, index);
 
     if (say_trouble(update->subject, index, lag)) {
         if (is_lossy(peer))
             add_losses(peer, lag);
-        return;
-    }
-    if (state == REACH_ALIVE)
+    } else if (reach == REACH_ALIVE) {
         explain_alive(update, peer, lag);
-    else if (state == REACH_INDIRECT)
+    } else if (reach == REACH_INDIRECT) {
         say(lag, member->is_reported ? LAG_GOOD : LAG_UNSURE, "indirect",
             "does not answer; others heard it lately");
-    else if (member->is_absent)
-        say(lag, LAG_BAD, "absent", "is long away; nothing is kept for it");
-    else if (host_has_stopped(update->subject->gossip, index))
-        say(lag, LAG_BAD, "silent", "does not answer: it has stopped");
-    else if (state == REACH_SILENT)
-        say(lag, LAG_BAD, "silent", "does not answer: it is down or cut off");
-    else
-        say(lag, LAG_BAD, "unreached", "was not heard since this node started");
+    } else {
+        say(lag, LAG_BAD,
+            member->is_absent ? "absent"
+            : is_silent       ? "silent"
+                              : "unreached",
+            why_unanswered(update->subject, index, member, lag));
+    }
 }
 
 static int judge_peer(const struct lags *lags, struct lag_update *update, size_t index,
@@ -312,7 +326,7 @@ static int judge(const struct lags *lags, struct lag_update *update, size_t inde
     *lag = (struct lag){.is_self = member.is_self, .behind_ms = UINT64_MAX, .heard_ms = UINT64_MAX};
     memcpy(lag->key, member.key, sizeof(lag->key));
     snprintf(lag->name, sizeof(lag->name), "%s", member.name);
-    lag->shown_as = state_words[state].word;
+    lag->shown_as = state_words[state];
     lag->is_replaced = state == SHOWN_REPLACED;
     if (member.state == GOSSIP_MEMBER_LEFT)
         say(lag, LAG_GONE, "left", "has left the cluster");

@@ -5,7 +5,7 @@
 #ifndef CMD_API_LAG_H
 #define CMD_API_LAG_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/answers/health.h"
 
 /* How much a member needs attention; the worst comes first. */
 enum lag_level { LAG_BAD, LAG_UNSURE, LAG_GOOD, LAG_GONE };
@@ -23,9 +23,9 @@ struct lag {
     uint64_t behind_ms; /* The age of the oldest of them. */
     uint64_t heard_ms;  /* How long ago it was heard. */
     enum lag_level level;
-    const char *shown_as; /* The state for people, by health_state(). */
-    const char *state;    /* The released word of the JSON. */
-    struct text why;      /* The same as a sentence without its subject. */
+    struct state_word shown_as; /* The state for people, by health_state(). */
+    const char *state;          /* The released word of the JSON. */
+    struct text why;            /* The same as a sentence without its subject. */
 };
 
 /* All zero: empty. */

@@ -83,6 +83,29 @@ fail:
     return error;
 }
 
+bool listener_is_gone(const struct directory *directory)
+{
+    struct stat status;
+
+    return fstatat(directory->descriptor, DIRECTORY_SOCKET, &status, AT_SYMLINK_NOFOLLOW) < 0 &&
+           errno == ENOENT && fstat(directory->descriptor, &status) == 0 && status.st_nlink > 0;
+}
+
+int listener_replace(const struct directory *directory, bool is_shared, int socket)
+{
+    int fresh = -1;
+    int error = listener_open(directory, is_shared, &fresh);
+
+    if (error < 0)
+        return error;
+    if (dup3(fresh, socket, O_CLOEXEC) < 0) {
+        listener_close(directory, fresh);
+        return GOSSIP_ERR_IO;
+    }
+    close(fresh);
+    return GOSSIP_OK;
+}
+
 void listener_close(const struct directory *directory, int socket)
 {
     close(socket);

@@ -16,6 +16,12 @@ int listener_open(const struct directory *directory, bool is_shared, int *ret_so
 /* Whether the directory's group can reach the socket. */
 bool listener_admits_group(const struct directory *directory);
 
+/* Whether the socket's name is missing from a directory that is still there. */
+bool listener_is_gone(const struct directory *directory);
+
+/* Like listener_open(), but the new socket gets the number of the old one, which is closed. */
+int listener_replace(const struct directory *directory, bool is_shared, int socket);
+
 /* Closes and removes the socket. */
 void listener_close(const struct directory *directory, int socket);
 

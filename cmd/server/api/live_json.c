@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "cmd/answers/verdict.h"
-#include "cmd/answers/warnings.h"
 #include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
 
@@ -14,12 +13,12 @@ static void add_problems(const struct subject *subject, struct text *text)
 
     problems_look(subject, has);
     json_open_list(text, "problems");
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+    for (enum finding i = 0; i < PROBLEMS; i++) {
         struct text sentence = {0};
 
         if (!has[i])
             continue;
-        problem_text(i, &sentence);
+        problem_text(subject, i, true, &sentence);
         json_put_text(text, NULL, &sentence);
     }
     json_close_list(text);
@@ -33,7 +32,7 @@ static void add_warnings(const struct subject *subject, struct text *text)
     struct text lines = {0};
 
     plain.colour = false;
-    warnings_add_lines(&plain, LABEL_WIDTH, &lines);
+    verdict_add_warnings(&plain, LABEL_WIDTH, &lines);
     json_open_list(text, "warnings");
     for (size_t at = LABEL_WIDTH; at < lines.size && !lines.failed;) {
         size_t length = strcspn(lines.data + at, "\n");
@@ -80,7 +79,7 @@ static void add_member(const struct lag *lag, struct text *text)
     json_put_known(text, "lacks", lag->is_known ? lag->lacks : UINT64_MAX);
     json_put_known(text, "behind_ms", lag->behind_ms);
     json_put_known(text, "heard_ms", lag->heard_ms);
-    json_put_string(text, "shown_as", lag->shown_as);
+    json_put_string(text, "shown_as", lag->shown_as.word);
     json_close(text);
 }
 

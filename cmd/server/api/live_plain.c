@@ -13,16 +13,6 @@
 
 enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
 
-static enum colour colour_of(enum lag_level level)
-{
-    static const enum colour colours[] = {[LAG_BAD] = COLOUR_BAD,
-                                          [LAG_UNSURE] = COLOUR_UNSURE,
-                                          [LAG_GOOD] = COLOUR_GOOD,
-                                          [LAG_GONE] = COLOUR_NONE};
-
-    return colours[level];
-}
-
 static void add_time_of_day(struct text *text, uint64_t time_ms)
 {
     unsigned seconds = (unsigned)(time_ms / 1000 % 86400);
@@ -54,17 +44,17 @@ static void add_rate(struct text *text, double rate, const char *words)
     text_print(text, "%.*f%s", rate > 0 && rate < 10, rate, words);
 }
 
-/* The verdict names only the likeliest cause. Scripts look for these lines. */
+/* The verdict names only the likeliest cause, and has its step. Scripts look for these lines. */
 static void add_problems(const struct subject *subject, struct text *text)
 {
     bool has[PROBLEMS];
 
     problems_look(subject, has);
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+    for (enum finding i = 0; i < PROBLEMS; i++) {
         if (!has[i])
             continue;
         colour_add(text, subject->colour, COLOUR_BAD, "problem", 9);
-        problem_text(i, text);
+        problem_text(subject, i, i != finding_foremost(subject, has), text);
         text_add(text, "\n");
     }
 }
@@ -103,7 +93,7 @@ static void add_member(const struct lag *lag, bool colour, size_t width, bool is
                        struct text *text)
 {
     colour_add(text, colour, COLOUR_NONE, lag->name, width + 2);
-    colour_add(text, colour, colour_of(lag->level), lag->shown_as, STATE_WIDTH);
+    colour_add(text, colour, lag->shown_as.colour, lag->shown_as.word, STATE_WIDTH);
     if (lag->is_known)
         text_print(text, " %7" PRIu64, lag->lacks);
     else

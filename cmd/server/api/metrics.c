@@ -9,7 +9,6 @@
 #include "cmd/answers/fields.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/problems.h"
-#include "cmd/answers/warnings.h"
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/node/process.h"
@@ -79,7 +78,7 @@ struct figures {
     struct gossip_room room;
     bool has_room;
     uint64_t problems[PROBLEMS];
-    uint64_t warnings[WARNINGS];
+    uint64_t warnings[FINDINGS - PROBLEMS];
     uint64_t events;
     uint64_t file_sizes[2];
     struct shown_volume volume;
@@ -96,6 +95,7 @@ struct figures {
     struct gossip_member holder;
 
     const char *problem_words[PROBLEMS + 1];
+    const char *warning_words[FINDINGS - PROBLEMS];
     const char *verdict_words[GOSSIP_DATAGRAM_VERDICTS + 1];
     const char *budget_words[GOSSIP_BUDGETS + 1];
     const char *kept_words[KEPT_FAILED + 2];
@@ -153,12 +153,14 @@ static bool gather(const struct api *api, const struct subject *subject, struct 
     gossip_start_state(gossip, &all->start);
     gossip_stats(gossip, &all->stats);
     problems_look(subject, has);
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
-        all->problem_words[i] = problem_word(i);
+    for (enum finding i = 0; i < PROBLEMS; i++) {
+        all->problem_words[i] = finding_word(i);
         all->problems[i] = has[i];
     }
-    for (enum warning_kind i = 0; i < WARNINGS; i++)
-        all->warnings[i] = warning_holds(subject, i);
+    for (enum finding i = PROBLEMS; i < WARNING_MEMBER; i++) {
+        all->warning_words[i - PROBLEMS] = finding_word(i);
+        all->warnings[i - PROBLEMS] = finding_is_warning(subject, i);
+    }
     (void)subject_volume(subject, &all->volume);
     for (enum gossip_verdict i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
         all->verdict_words[i] = gossip_verdict_name(i);
@@ -276,7 +278,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
         {"gossip_problem", "1 for each problem that gossip status --exit-code reports.",
          EACH("problem", all->problem_words, all->problems)},
         {"gossip_warning", "1 for each warning that gossip status gives about the node itself.",
-         EACH("warning", warning_words, all->warnings)},
+         EACH("warning", all->warning_words, all->warnings)},
         {"gossip_boot", "Grows by 1 at each start, and by 2^20 after a new epoch.",
          .value = all->stats.boot},
         {.fields = counter_fields, .row = &all->stats},

@@ -74,6 +74,11 @@ struct api_fault api_publish_fault(const struct api *api, int error)
     switch (error) {
     case GOSSIP_ERR_FULL:
         return full_fault(api);
+    case GOSSIP_ERR_IO:
+        return (struct api_fault){
+            500, EXIT_INPUT_OUTPUT,
+            "the store has failed; whether the event was written is unknown",
+            "look at `gossip status`, and repeat the write with the same once key"};
     case GOSSIP_ERR_STOPPED:
         return stopping;
     case GOSSIP_ERR_EVICTED:

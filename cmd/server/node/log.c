@@ -412,7 +412,11 @@ static void add_dot(struct log *log, const char *author, uint64_t seq)
 static const char *next_of(const struct gossip_notice *notice, const char *text)
 {
     switch (notice->kind) {
+    case GOSSIP_NOTICE_DIRECTORY_GONE:
+        return DIRECTORY_GONE_REMEDY;
     case GOSSIP_NOTICE_DISK_FULL:
+        if (strstr(text, FILE_NOT_RESCUED))
+            return STRANDED "; " STRANDED_REMEDY;
         return strstr(text, FILE_NO_DESCRIPTOR) ? FILE_NO_DESCRIPTOR "; " NO_DESCRIPTOR_REMEDY
                                                 : FULL_DISK_REMEDY;
     case GOSSIP_NOTICE_LIMIT_NEAR:

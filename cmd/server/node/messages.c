@@ -59,6 +59,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_POISON] = {"poison", LEVEL_ERROR, &all, BIT(DOT), BIT(NODE)},
     [MESSAGE_DISK_FULL] = {"disk-full", LEVEL_ERROR, &all, BIT(NEXT), 0},
     [MESSAGE_DISK_FREED] = {"disk-freed", LEVEL_INFO, &all, 0, 0},
+    [MESSAGE_DIRECTORY_GONE] = {"directory-gone", LEVEL_WARN, &few, BIT(NEXT), 0},
     [MESSAGE_LIMIT_NEAR] = {"limit-near", LEVEL_WARN, &few, BIT(COUNT) | BIT(NEXT), 0},
     [MESSAGE_LIMIT_PRUNES] = {"limit-prunes", LEVEL_WARN, &all, BIT(COUNT) | BIT(NEXT), 0},
     [MESSAGE_LIMIT_REACHED] = {"limit-reached", LEVEL_ERROR, &all, BIT(NEXT), 0},

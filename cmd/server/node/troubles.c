@@ -13,12 +13,12 @@
 
 enum { LOOK_MS = 1000, ALARMS_SHOWN = 3 };
 
-/* Logs a trouble and empties both texts. If they are empty, logs that it is over. */
-static void tell(const struct subject *subject, size_t index, const char *kind, struct text *reason,
-                 struct text *next, struct log *log)
+/* Logs a trouble and empties its telling. If that is empty, logs that the trouble is over. */
+static void tell(const struct subject *subject, size_t index, const char *kind,
+                 struct telling *telling, struct log *log)
 {
     struct gossip_peer peer = {.name = gossip_identity_name(subject->identity)};
-    bool is_trouble = reason->size > 0 || reason->failed;
+    bool is_trouble = telling->cause.size > 0 || telling->cause.failed;
 
     (void)gossip_peer(subject->gossip, index, &peer); /* Else it is this node. */
     if (is_trouble)
@@ -28,29 +28,28 @@ static void tell(const struct subject *subject, size_t index, const char *kind, 
     log_add(log, FIELD_NODE, peer.name);
     log_add(log, FIELD_KIND, kind);
     if (is_trouble) {
-        log_add(log, FIELD_REASON, reason->failed ? "" : reason->data);
-        log_add(log, FIELD_NEXT, next->failed ? "" : next->data);
+        log_add(log, FIELD_REASON, telling->cause.failed ? "" : telling->cause.data);
+        log_add(log, FIELD_NEXT, telling->step.failed ? "" : telling->step.data);
     }
     log_end(log);
-    text_clear(reason);
-    text_clear(next);
+    telling_clear(telling);
 }
 
 static void tell_progress(struct subject subject, size_t index, const struct gossip_health *health,
                           bool is_trouble, struct log *log)
 {
     struct names *names = NULL;
-    struct text reason = {0};
-    struct text next = {0};
+    struct telling telling = {0};
 
     if (is_trouble) {
         if (names_of(subject.gossip, &names) < 0)
             return;
         subject.names = names;
-        advice_add(&subject, health_explain(&subject, index, health, &reason), index, &next);
+        advice_add(&subject, health_explain(&subject, index, health, &telling.cause), index,
+                   &telling.step);
         names_destroy(names);
     }
-    tell(&subject, index, progress_words[health->progress], &reason, &next, log);
+    tell(&subject, index, progress_words[health->progress], &telling, log);
 }
 
 /* To be behind is no trouble: every new node is. */
@@ -63,11 +62,10 @@ static void look(struct troubles *troubles, const struct subject *subject, size_
     bool is_trouble;
 
     if (told->runs_twice != (symptoms.cut_off_at != NULL)) {
-        struct text reason = {0};
-        struct text next = {0};
+        struct telling telling;
 
-        told->runs_twice = warning_tell_twice(subject, index, &reason, &next);
-        tell(subject, index, problem_word(PROBLEM_RUNS_TWICE), &reason, &next, log);
+        told->runs_twice = finding_tell_of(subject, cause_of_running_twice, index, &telling);
+        tell(subject, index, finding_word(PROBLEM_RUNS_TWICE), &telling, log);
     }
     if (!health_of(subject, index, &health)) {
         told->progress = 0;
@@ -93,17 +91,15 @@ static void look(struct troubles *troubles, const struct subject *subject, size_
 /* The other warnings have messages of their own, or follow from a command. */
 static void look_at_node(struct troubles *troubles, const struct subject *subject, struct log *log)
 {
-    static const enum warning_kind logged[] = {WARNING_DISK_LOW, WARNING_CLOCK,
-                                               WARNING_OTHER_CLUSTER};
+    static const enum finding logged[] = {WARNING_DISK_LOW, WARNING_CLOCK, WARNING_OTHER_CLUSTER};
 
     for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++) {
-        struct text reason = {0};
-        struct text next = {0};
+        struct telling telling;
 
-        if (warning_holds(subject, logged[i]) == troubles->warnings[logged[i]])
+        if (finding_is_warning(subject, logged[i]) == troubles->warnings[logged[i]])
             continue;
-        troubles->warnings[logged[i]] = warning_explain(subject, logged[i], &reason, &next);
-        tell(subject, SIZE_MAX, warning_words[logged[i]], &reason, &next, log);
+        troubles->warnings[logged[i]] = finding_tell(subject, logged[i], &telling);
+        tell(subject, SIZE_MAX, finding_word(logged[i]), &telling, log);
     }
 }
 

@@ -4,7 +4,7 @@
 #ifndef CMD_TROUBLES_H
 #define CMD_TROUBLES_H
 
-#include "cmd/answers/warnings.h"
+#include "cmd/answers/problems.h"
 #include "cmd/server/node/log.h"
 
 /* All zero at first. */
@@ -14,7 +14,7 @@ struct troubles {
         bool is_one_way;
         bool runs_twice;
     } * told; /* What the log has shown, of this node and then each peer. */
-    bool warnings[WARNINGS];
+    bool warnings[FINDINGS];
     size_t capacity;
     size_t alarms; /* At the last look. */
     uint64_t due_ms;

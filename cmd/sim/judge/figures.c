@@ -25,7 +25,7 @@ struct replay_state {
     uint64_t behind_since[SCRIPT_NODES_MAX];
     bool is_healing;
     bool has_writes;
-    uint64_t stirred_ms; /* Of the last publication or heal. */
+    uint64_t stirred_ms; /* Of the last publication, heal, start or resume. */
     uint64_t *latencies[LATENCY_GROUPS];
     size_t latency_counts[LATENCY_GROUPS];
     size_t latency_capacities[LATENCY_GROUPS];
@@ -247,6 +247,10 @@ static void see(struct replay_state *state, const struct journal_entry *entry)
         state->is_up[entry->node] = true;
         state->started_ms[entry->node] = entry->time_ms;
         look(state, entry->node, entry->time_ms);
+        stir(state, entry->time_ms);
+        break;
+    case JOURNAL_RESUMED:
+        stir(state, entry->time_ms);
         break;
     case JOURNAL_ENDED:
         end_gap(state, entry->node, entry->time_ms);

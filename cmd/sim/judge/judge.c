@@ -391,13 +391,16 @@ static bool is_in_state(const struct journal_node *node, unsigned member, enum s
                         member);
 }
 
-/* How well node hears member. If it is in none of those states, what else node knows of it. */
-static enum script_member hearing_of(const struct journal_node *node, unsigned member)
+/* How well node hears member; if it takes no part, what else node knows of it. */
+static const char *hearing_of(const struct journal_node *node, unsigned member)
 {
     for (enum script_member state = MEMBER_SILENT; state < MEMBER_STATES; state++)
         if (is_in_state(node, member, state))
-            return state;
-    return node->members[member];
+            return member_word(state);
+    return node->members[member] == MEMBER_ACTIVE
+               ? "neither heard nor silent: it has no answer, and has yet to ask a peer that hears "
+                 "it; give it time with `within`"
+               : member_word(node->members[member]);
 }
 
 bool judge_lacks_hearer(const struct journal *journal, const struct statement *statement,
@@ -429,7 +432,7 @@ static void judge_member(struct bench *bench)
                 is_in_state(node, member, statement->member))
                 continue;
             tell(bench, "%s shows %s as %s", name_of(bench, i), name_of(bench, member),
-                 member_word(is_of_hearing ? hearing_of(node, member) : node->members[member]));
+                 is_of_hearing ? hearing_of(node, member) : member_word(node->members[member]));
         }
     }
 }

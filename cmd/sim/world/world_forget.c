@@ -46,7 +46,10 @@ static int copy_kept(void *context, const struct gossip_record *record)
         memcpy(blank.as.author.epoch, author->epoch, sizeof(author->epoch));
         return copying->to->ops->save(copying->to, &blank, 1);
     }
-    if (record->kind == GOSSIP_RECORD_PEER || record->kind == GOSSIP_RECORD_SIGNED ||
+    /* The proof of a fork belongs to its author's history, which is forgotten. */
+    if (record->kind == GOSSIP_RECORD_PEER ||
+        (record->kind == GOSSIP_RECORD_SIGNED &&
+         record->as.signed_record.type != GOSSIP_SIGNED_PROOF) ||
         (record->kind == GOSSIP_RECORD_META && is_kept(record->as.meta.name)))
         return copying->to->ops->save(copying->to, record, 1);
     return GOSSIP_OK;

@@ -374,11 +374,11 @@ bool world_is_healthy(struct world *world, unsigned number, struct text *ret_rea
     bool is_healthy = true;
 
     problems_look(&subject, has);
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+    for (enum finding i = 0; i < PROBLEMS; i++) {
         if (!has[i])
             continue;
         text_add(ret_reason, is_healthy ? "" : "\n");
-        problem_text(i, ret_reason);
+        problem_text(&subject, i, true, ret_reason);
         is_healthy = false;
     }
     return is_healthy;

@@ -46,11 +46,14 @@ int read_only_begin(struct gossip *gossip, bool is_floor)
 {
     struct room *room = &gossip->room;
     bool was_retry = !gossip->read_only && gossip->first == gossip->next && !is_floor;
+    /* The commit that strands a store is in its open files, and a rescue would keep it. */
+    bool is_unknown =
+        handle_is_stranded(gossip) && gossip->lost_files.known != STORE_FILES_STRANDED;
     int error;
 
     /* The batch's publications get another try: deletes with the reserve, others if room is made.
      */
-    if (!gossip->read_only && gossip->node->space.has_reserve)
+    if (!gossip->read_only && gossip->node->space.has_reserve && !is_unknown)
         gossip->next = gossip->first;
     room_note_full(gossip, is_floor);
     gossip->full_saves++;
@@ -63,8 +66,9 @@ int read_only_begin(struct gossip *gossip, bool is_floor)
             read_only_tell(gossip, true);
     }
     while (gossip->first != gossip->next)
-        queue_finish_first(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
-                                                           .error = GOSSIP_ERR_FULL});
+        queue_finish_first(
+            gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
+                                            .error = is_unknown ? GOSSIP_ERR_IO : GOSSIP_ERR_FULL});
     error = rebuild_node(gossip);
     if (error >= 0 && was_retry)
         retry_note_failure(&room->retry, room->is_held, gossip->node->delivery,

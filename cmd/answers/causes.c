@@ -1,0 +1,398 @@
+#include "cmd/answers/causes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/answers/advice.h"
+#include "cmd/answers/health.h"
+#include "cmd/answers/members.h"
+#include "cmd/answers/revocations.h"
+#include "cmd/base/full_disk.h"
+#include "cmd/base/loopback.h"
+#include "cmd/base/units.h"
+#include "gossip/base/least.h"
+#include "gossip/library/host.h"
+
+enum { AUTHORS_WARNED = 8000 };
+
+/* A volume is low below a fifth of its size, but never with more than this. */
+#define LOW_MOST UINT64_C(4000000000)
+
+void telling_clear(struct telling *telling)
+{
+    text_clear(&telling->cause);
+    text_clear(&telling->step);
+}
+
+static const char *say(const struct subject *subject, size_t member, const char *cause,
+                       const char *step, struct telling *telling)
+{
+    telling->member = member;
+    advice_add(subject, cause, member, &telling->cause);
+    return step;
+}
+
+/* The number of the first peer that passes test; SIZE_MAX if none does. */
+static size_t find_member(const struct subject *subject, members_test *test)
+{
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
+        if (test(subject, i))
+            return i;
+    return SIZE_MAX;
+}
+
+static bool greets_in_vain(const struct subject *subject, size_t index)
+{
+    return host_symptoms(subject->gossip, index).greets_from != NULL;
+}
+
+static bool has_stopped(const struct subject *subject, size_t index)
+{
+    return members_is_unheard(subject, index) && host_has_stopped(subject->gossip, index);
+}
+
+/* ---- Warnings. ---- */
+
+const char *cause_of_lost_directory(const struct subject *subject, struct telling *telling)
+{
+    if (host_store_files(subject->gossip, false) != STORE_FILES_MOVED)
+        return NULL;
+    text_add(
+        &telling->cause,
+        "the node's directory was removed or renamed: a start with the old path finds no write");
+    return DIRECTORY_GONE_REMEDY;
+}
+
+bool cause_is_disk_low(struct shown_volume volume, const struct gossip_room *room)
+{
+    uint64_t low = least(volume.size / 5, LOW_MOST);
+
+    /* A user may give most of a volume to a store. That is sound while the store fits. */
+    if (room->limit > 0)
+        low = least(low, room->limit - least(room->limit, room->files) + low / 4);
+    return volume.free < low;
+}
+
+/* Whether the store takes so little of its volume that pruning would hardly help. */
+static bool is_store_small(const struct subject *subject)
+{
+    struct shown_volume volume;
+    struct gossip_room room;
+
+    return subject_volume(subject, &volume) && subject_room(subject, &room) &&
+           room.files < volume.size / 10;
+}
+
+const char *cause_of_low_disk(const struct subject *subject, struct telling *telling)
+{
+    struct shown_volume volume;
+    struct gossip_room room;
+
+    if (!subject_volume(subject, &volume) || !subject_room(subject, &room) ||
+        !cause_is_disk_low(volume, &room))
+        return NULL;
+    text_print(&telling->cause, "the disk runs low: only %s of %s are free, and the store takes %s",
+               units_write_size(volume.free).text, units_write_size(volume.size).text,
+               units_write_size(room.files).text);
+    if (is_store_small(subject))
+        return "free some space: files other than the node's fill its volume";
+    return room.limit > 0
+               ? "free some space or enlarge the volume, or restart with a lower --store-max"
+               : "free some space or enlarge the volume, or restart with --store-max 30%: the node "
+                 "then "
+                 "prunes old events to stay within that share of the volume, and keeps all present "
+                 "values";
+}
+
+/* A clock without a battery is decades behind, which nobody reads from a number of days. */
+static struct units_text write_skew(uint64_t ms)
+{
+    const uint64_t year_ms = UINT64_C(31557600000);
+    struct units_text written = units_write_roughly(ms);
+
+    if (ms >= 2 * year_ms)
+        snprintf(written.text, sizeof(written.text), "%u years",
+                 (unsigned)((ms + year_ms / 2) / year_ms));
+    return written;
+}
+
+const char *cause_of_clocks(const struct subject *subject, struct telling *telling)
+{
+    struct host_clocks clocks = host_clocks(subject->gossip);
+    bool is_ahead = clocks.ahead_ms > 0;
+    struct units_text far = write_skew((uint64_t)(is_ahead ? clocks.ahead_ms : -clocks.ahead_ms));
+
+    if (clocks.differing == 0)
+        return NULL;
+    telling->member = clocks.peer;
+    if (clocks.outvoting > 0) {
+        text_print(&telling->cause, "this machine's clock is wrong: it is %s %s those of %zu peers",
+                   far.text, is_ahead ? "behind" : "ahead of", clocks.outvoting);
+        return "set this machine's clock, for example with `timedatectl set-ntp true`";
+    }
+    advice_add(subject,
+               clocks.agreeing > 0 ? "the clock of {name} is wrong: it is "
+                                   : "two clocks differ: that of {name} is ",
+               clocks.peer, &telling->cause);
+    text_print(&telling->cause, "%s %s this machine's", far.text, is_ahead ? "ahead of" : "behind");
+    if (clocks.differing > 1)
+        text_print(&telling->cause, ", and %zu more differ%s", clocks.differing - 1,
+                   clocks.differing == 2 ? "s" : "");
+    return clocks.agreeing > 0
+               ? "set the clock at {name}, for example with `timedatectl set-ntp true`"
+               : "run `date` here and at {name}, and set the clock that is wrong";
+}
+
+const char *cause_of_callers(const struct subject *subject, struct telling *telling)
+{
+    struct gossip_address addresses[HOST_CALLERS_MAX];
+    size_t count = host_foreign_callers(subject->gossip, addresses);
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+
+    if (count == 0)
+        return NULL;
+    text_add(&telling->cause, "nodes of another cluster call: their greetings come from ");
+    for (size_t i = 0; i < count; i++) {
+        gossip_address_to_text(&addresses[i], address);
+        text_print(&telling->cause, "%s%s", i > 0 ? ", " : "", address);
+    }
+    if (gossip_peer_count(subject->gossip) > 0)
+        return "if they are yours, invite them, and let them join with a new directory; else "
+               "ignore them";
+    return "if they are yours, a second `init` has put this node into a new cluster: stop this "
+           "node, "
+           "and start the earlier one, whose directory is often ~/.local/share/gossip; if that is "
+           "lost, join their cluster with an invitation";
+}
+
+const char *cause_of_limit(const struct subject *subject, struct telling *telling)
+{
+    struct gossip_room room;
+
+    if (!subject_room(subject, &room))
+        return NULL;
+    if (room.borrowed > 0) {
+        text_print(&telling->cause,
+                   "the events of a fork and their copies do not fit into --store-max, so the node "
+                   "may take %s more for a while",
+                   units_write_size(room.borrowed).text);
+        return "wait until the fork is mended";
+    }
+    if (room.values + room.forks <= room.values_most / 5 * 4)
+        return NULL;
+    text_print(&telling->cause, "values take about %s", units_write_size(room.values).text);
+    if (room.forks > 0)
+        text_print(&telling->cause, " and the events of forks %s",
+                   units_write_size(room.forks).text);
+    text_print(&telling->cause, ", and above %s a floor may not fit into --store-max",
+               units_write_size(room.values_most).text);
+    return room.forks > room.values ? "start the node that has forked, or raise the limit"
+                                    : "delete values, or raise the limit";
+}
+
+const char *cause_of_revocations(const struct subject *subject, struct telling *telling)
+{
+    /* Nobody confirms anything to a node that is out. */
+    if (subject_is_out(subject, gossip_identity_key(subject->identity)) ||
+        revocations_add_lacking(subject, &telling->cause) == 0)
+        return NULL;
+    return "start or remove such members, and run `gossip wait revocations{dir}`";
+}
+
+const char *cause_of_budget(const struct subject *subject, struct telling *telling)
+{
+    if (!host_outruns_budget(subject->gossip))
+        return NULL;
+    if (host_outruns_epochs(subject->gossip)) {
+        text_add(&telling->cause,
+                 "this node opens more epochs a day than the budget allows, so its peers "
+                 "will fall behind");
+        return "find out why it restarts, or raise --budget epochs at all nodes";
+    }
+    text_add(&telling->cause,
+             "this node writes more than the budget lets its peers take, so they fall behind");
+    return "write less, or raise --budget at all nodes";
+}
+
+const char *cause_of_authors(const struct subject *subject, struct telling *telling)
+{
+    size_t authors = gossip_clock(subject->gossip)->count;
+
+    if (authors < AUTHORS_WARNED)
+        return NULL;
+    text_print(&telling->cause, "the cluster has had %zu authors, and each makes joining slower",
+               authors);
+    return "prune with --keep, and replace nodes less often";
+}
+
+static const char *tell_progress(const struct subject *subject, size_t member,
+                                 struct telling *telling)
+{
+    struct gossip_health health;
+
+    if (!health_of(subject, member, &health))
+        return NULL;
+    telling->member = member;
+    advice_add(subject, "{name}", member, &telling->cause);
+    text_print(&telling->cause, " is %s: ", state_words[health_state(subject, member)].word);
+    return health_explain(subject, member, &health, &telling->cause);
+}
+
+static bool is_warned_of(const struct subject *subject, size_t member)
+{
+    struct gossip_health health;
+
+    return health_of(subject, member, &health) && health_is_warning(subject, member, &health);
+}
+
+const char *cause_of_progress(const struct subject *subject, struct telling *telling)
+{
+    return is_warned_of(subject, telling->member) ? tell_progress(subject, telling->member, telling)
+                                                  : NULL;
+}
+
+const char *cause_of_any_progress(const struct subject *subject, struct telling *telling)
+{
+    size_t found = SIZE_MAX;
+
+    for (size_t i = gossip_member_count(subject->gossip); i-- > 0;)
+        if (is_warned_of(subject, i) && (found == SIZE_MAX || greets_in_vain(subject, i)))
+            found = i;
+    return tell_progress(subject, found, telling);
+}
+
+/* ---- Problems. ---- */
+
+const char *cause_of_eviction(const struct subject *subject, struct telling *telling)
+{
+    if (!host_is_removed(subject->gossip))
+        return NULL;
+    text_add(&telling->cause, "the cluster has removed this node");
+    return "to return, stop this node, run `gossip invite` at a member that may admit others, "
+           "and paste its line into `gossip join -{dir}` here";
+}
+
+const char *cause_of_read_only(const struct subject *subject, struct telling *telling)
+{
+    struct shown_full full = subject_full(subject);
+
+    text_print(&telling->cause, "%s, so the node takes no writes", full.cause);
+    if (strcmp(full.remedy, FULL_DISK_REMEDY) != 0)
+        return full.remedy;
+    return is_store_small(subject)
+               ? "free some space: files other than the node's fill its volume; the node then "
+                 "goes on by itself"
+               : "free some space on the node's volume, or remove old events with `gossip prune "
+                 "--older-than 30d{dir}`; the node then goes on by itself";
+}
+
+const char *cause_of_running_twice(const struct subject *subject, struct telling *telling)
+{
+    const struct gossip_address *cut_off =
+        host_symptoms(subject->gossip, telling->member).cut_off_at;
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+
+    if (!cut_off)
+        return NULL;
+    gossip_address_to_text(cut_off, address);
+    advice_add(
+        subject,
+        "{name} runs twice: the process at {address} has started later, and cuts off the one at ",
+        telling->member, &telling->cause);
+    text_add(&telling->cause, address);
+    return "stop the copy, which is usually the later one, at {address}; to keep both machines, "
+           "let the copy join with an invitation, a new name and an empty directory";
+}
+
+const char *cause_of_refused_tokens(const struct subject *subject, struct telling *telling)
+{
+    text_add(&telling->cause,
+             "the file of --api-tokens is refused, so the earlier tokens still hold");
+    text_print(&telling->step, "correct the file: %s", subject->tokens_fault);
+    return "";
+}
+
+const char *cause_of_gap(const struct subject *subject, struct telling *telling)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    struct gossip_member member;
+
+    if (gossip_floor(subject->gossip, &floor) < 0 ||
+        !subject_member(subject, floor.member, &member))
+        return NULL;
+    return say(subject, floor.member,
+               floor.gap == GOSSIP_GAP_FORKED ? "{name} has other events under the same names"
+                                              : "{name} has pruned events that this node lacks",
+               floor.gap != GOSSIP_GAP_IGNORED ? "follow the line `gap` of `gossip status{dir}`"
+               : member.writes
+                   ? "let this node reach a member without a limit; if none is left, run "
+                     "`gossip take-floor --force {member}{dir}`"
+                   : "start a node that has them; if none is left and you trust {name}, run "
+                     "`gossip take-floor {member}{dir}`",
+               telling);
+}
+
+static const char *tell_lost_address(const struct subject *subject, struct telling *telling)
+{
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+    struct gossip_address bound = subject_address(subject);
+
+    gossip_address_to_text(&bound, address);
+    text_print(&telling->cause, "this machine no longer has the address of --listen %s", address);
+    return "give the machine that address again, or restart the node with another; without "
+           "--listen, it uses all addresses";
+}
+
+static const char *tell_join(const struct subject *subject, struct telling *telling)
+{
+    struct shown_join join = {0};
+    const char *step = cause_of_callers(subject, &(struct telling){.cause.failed = true});
+
+    for (size_t i = 0; !join.trouble && subject_join(subject, i, &join); i++)
+        continue;
+    text_print(&telling->cause, "no member answers at --join %s", join.text ? join.text : "");
+    return step ? step
+                : "check that address, that a node of this cluster runs there, and that UDP passes "
+                  "both ways";
+}
+
+const char *cause_of_being_alone(const struct subject *subject, struct telling *telling)
+{
+    struct gossip_address bound = subject_address(subject);
+    size_t others = subject_count_others(subject);
+    size_t greeter = find_member(subject, greets_in_vain);
+    size_t stopped = find_member(subject, has_stopped);
+
+    if (subject->is_real && loopback_lacks_address(&bound))
+        return tell_lost_address(subject, telling);
+    if (others == 0)
+        return tell_join(subject, telling);
+    if (greeter != SIZE_MAX)
+        return tell_progress(subject, greeter, telling);
+    if (stopped != SIZE_MAX)
+        return say(subject, stopped, "no other member answers, and {name} has stopped",
+                   "start the node {name}", telling);
+    if (others > 1)
+        return NULL;
+    return say(subject, find_member(subject, members_is_unheard),
+               "the only other member, {name}, does not answer",
+               "start {name}; if it runs, let UDP pass both ways between this node and {address}",
+               telling);
+}
+
+/* Only peers can tell whether the clock was wrong before it was set back, or is wrong now. */
+const char *cause_of_stamps(const struct subject *subject, struct telling *telling)
+{
+    struct host_clocks clocks = host_clocks(subject->gossip);
+
+    if (clocks.differing > 0 && clocks.ahead_ms > 0 &&
+        (clocks.outvoting > 0 || clocks.agreeing == 0))
+        return cause_of_clocks(subject, telling);
+    text_print(&telling->cause,
+               "the clock was set back by %s, so this node's events come last in the log",
+               units_write_roughly(gossip_stamps_ahead_ms(subject->gossip)).text);
+    text_add(&telling->step, clocks.agreeing > 0
+                                 ? "wait that long, or "
+                                 : "if `date` is wrong, set the clock; else wait, or ");
+    return "stop the node and run `gossip recover --force{dir}`";
+}

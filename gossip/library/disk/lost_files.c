@@ -1,0 +1,37 @@
+#include "gossip/library/disk/lost_files.h"
+
+#include "gossip/base/least.h"
+#include "gossip/library/disk/read_only.h"
+#include "gossip/library/handle.h"
+
+enum { LOOK_MS = 250, PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 16000 };
+
+int lost_files_work(struct gossip *gossip)
+{
+    struct lost_files *lost = &gossip->lost_files;
+    bool looks = handle_now_ms(gossip) >= lost->look_ms;
+    enum store_files state = builtin_store_files(gossip->options.store, looks);
+    bool is_news = state != lost->known;
+
+    lost->known = state;
+    if (state == STORE_FILES_CHECKPOINTED || state == STORE_FILES_COPIED)
+        return GOSSIP_ERR_IO;
+    if (state == STORE_FILES_MOVED && is_news)
+        notice_push_kind(gossip, GOSSIP_NOTICE_DIRECTORY_GONE);
+    if (state == STORE_FILES_STRANDED && (looks || is_news))
+        lost->pause_ms = is_news ? PAUSE_LEAST_MS : least(2 * lost->pause_ms, PAUSE_MOST_MS);
+    if (looks || is_news)
+        lost->look_ms =
+            handle_now_ms(gossip) + (state == STORE_FILES_STRANDED ? lost->pause_ms : LOOK_MS);
+    if (state != STORE_FILES_STRANDED || !is_news)
+        return GOSSIP_OK;
+    /* The commit that has found the loss is in the open files, so the core must be made again. */
+    read_only_tell(gossip, true);
+    return read_only_begin(gossip, false);
+}
+
+uint64_t lost_files_deadline_ms(const struct gossip *gossip)
+{
+    return gossip->lost_files.known == STORE_FILES_STRANDED ? gossip->lost_files.look_ms
+                                                            : UINT64_MAX;
+}

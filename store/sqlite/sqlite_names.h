@@ -1,0 +1,37 @@
+/*
+ * Notices that the files of an open store have lost their names, and rescues what they hold.
+ *
+ * A process can go on writing to a file that somebody has deleted or replaced, but the next start
+ * reads what has the name. docs/explanation/durability.md, "Files that are deleted or replaced".
+ */
+#ifndef GOSSIP_STORE_SQLITE_NAMES_H
+#define GOSSIP_STORE_SQLITE_NAMES_H
+
+#include "gossip/base/builtin_store.h"
+#include "store/sqlite/sqlite_room.h"
+
+struct sqlite_names {
+    int directory; /* It still serves after chroot() or setuid(). -1: the files are virtual. */
+    char *log_path;
+    char *rescued_path;
+    char *from_parent; /* "../" and the directory's name. */
+    struct file_number own, parent, database, log;
+    enum store_files state;
+};
+
+/* Call this when the database is open, and sqlite_names_clear() also after an error. The directory
+ * must be -1 before. FULL (no descriptor), PERMISSION, NOMEM, IO. */
+int sqlite_names_start(struct sqlite_names *names, struct sqlite_database *database);
+void sqlite_names_clear(struct sqlite_names *names);
+
+/* Looks at both names, and returns the new state. If one is lost, waits up to two seconds for it to
+ * return or for the directory to go, and then rescues. After a rescue, database->failure is set. */
+enum store_files sqlite_names_check(struct sqlite_names *names, struct sqlite_room *room);
+
+/* Also looks whether the directory still has its name. That costs too much for each commit. */
+enum store_files sqlite_names_look(struct sqlite_names *names, struct sqlite_room *room);
+
+/* Whether the database or the log has lost its name. Neither waits nor rescues. */
+bool sqlite_names_are_lost(struct sqlite_names *names, const struct sqlite_database *database);
+
+#endif

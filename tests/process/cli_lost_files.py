@@ -1,0 +1,220 @@
+#!/usr/bin/env python3
+"""Somebody deletes, moves or replaces the files of a running node.
+
+usage: cli_lost_files.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+import time
+import unittest
+from pathlib import Path
+
+from fixture import (CONFIGURATION, INPUT_OUTPUT, NO, OK, PATIENCE, TIMED_OUT, CommandFixture, Connection, gossip,
+                     in_namespaces, wait_until)
+
+DATABASE = "store.db"
+LOG = "store.db-wal"
+
+
+def delete(path, _old):
+    os.unlink(path)
+
+
+def move_away(path, _old):
+    os.rename(path, f"{path.parent}.{path.name}")
+
+
+def replace(path, old):
+    """As rsync does it."""
+    os.rename(old, path)
+
+
+class Writer(threading.Thread):
+    """Puts keys as fast as it can, until the node refuses one or ends."""
+
+    def __init__(self, directory):
+        super().__init__(daemon=True)
+        self.connection = Connection(directory)
+        self.acknowledged = []
+        self.start()
+
+    def run(self):
+        with contextlib.closing(self.connection), contextlib.suppress(OSError, http.client.HTTPException):
+            while True:
+                key = f"k{len(self.acknowledged)}"
+                self.connection.request("PUT", f"/v1/value?key={key}", b"v")
+                answer = self.connection.getresponse()
+                answer.read()
+                if answer.status != 200:
+                    return
+                self.acknowledged.append(key)
+
+    def await_more(self):
+        enough = len(self.acknowledged) + 20
+        wait_until(lambda: len(self.acknowledged) >= enough, "puts are acknowledged")
+
+
+class Fixture(CommandFixture):
+    def follow_step(self, node):
+        """Does what the node's last words say. Returns whether that was a restore."""
+        step = re.search(r"`gossip (restore [^`]*)`", "".join(node.lines[-2:]))
+        if step:
+            self.assertEqual(gossip(*shlex.split(step.group(1))).code, OK)
+        return step is not None
+
+    def keys_after_start(self, directory):
+        node = self.start(directory)
+        keys = gossip("keys", "--dir", directory).out.decode().split()
+        self.assertEqual(node.end()[0], OK)
+        self.assertEqual(gossip("verify", "--dir", directory).code, OK)
+        return set(keys)
+
+    def started_with_key(self, name="n1", directory=None):
+        directory = self.init(name, directory)
+        node = self.start(directory)
+        self.check(gossip("put", "--dir", directory, "first", "1"), OK)
+        return Path(directory), node
+
+    def status(self, directory):
+        return json.loads(gossip("status", "--dir", directory, "--json").out)["verdict"]
+
+
+class LossTest(Fixture):
+    def lose(self, harm, name, is_stopped):
+        directory, node = self.started_with_key(directory=self.path(f"{harm.__name__} {name} {is_stopped}"))
+        old = shutil.copy(directory / name, f"{directory}.old")
+        before = Path(old).read_bytes()
+        writer = Writer(str(directory))
+        writer.await_more()
+        harm(directory / name, old)
+        if not is_stopped:
+            node.wait_line("event=failed")
+        code, _ = node.end(signal.SIGTERM if is_stopped else signal.SIGKILL)
+        writer.join(PATIENCE)
+        is_copied = name == DATABASE or harm is replace
+        if harm is replace:
+            self.assertEqual((directory / name).read_bytes(), before, "the other's file is left alone")
+        if is_copied:
+            self.assertIn(code, (INPUT_OUTPUT, -signal.SIGKILL))
+            self.refuse_node(str(directory), CONFIGURATION, "gossip restore --dir")
+        self.assertEqual(self.follow_step(node), is_copied, node.lines)
+        self.assertLessEqual({"first", *writer.acknowledged}, self.keys_after_start(str(directory)))
+
+    def test_every_acknowledged_write_is_there_after_the_named_step(self):
+        cases = [(harm, name, is_stopped) for harm in (delete, move_away, replace) for name in (DATABASE, LOG)
+                 for is_stopped in (True, False)]
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            for case, future in [(case, pool.submit(self.lose, *case)) for case in cases]:
+                with self.subTest(case=case):
+                    future.result()
+
+    def test_an_idle_node_notices(self):
+        directory, node = self.started_with_key()
+        os.unlink(directory / LOG)
+        self.assertIn("start the node again", node.wait_line("event=failed"))
+        self.assertEqual(node.process.wait(PATIENCE), INPUT_OUTPUT)
+        self.assertEqual(self.keys_after_start(str(directory)), {"first"})
+
+    def test_a_stop_right_after_the_log_is_deleted_loses_nothing(self):
+        directory, node = self.started_with_key()
+        node.process.send_signal(signal.SIGSTOP)
+        os.unlink(directory / LOG)
+        node.process.send_signal(signal.SIGTERM)
+        self.assertIn(node.end(signal.SIGCONT)[0], (OK, INPUT_OUTPUT))
+        self.assertEqual(self.keys_after_start(str(directory)), {"first"})
+
+    def test_a_name_that_returns_soon_is_no_loss(self):
+        directory, node = self.started_with_key()
+        writer = Writer(str(directory))
+        for name in (DATABASE, LOG):
+            os.rename(directory / name, self.path("away"))
+            time.sleep(0.3)
+            os.rename(self.path("away"), directory / name)
+            writer.await_more()
+        node.end(signal.SIGKILL)
+        writer.join(PATIENCE)
+        self.assertLessEqual(set(writer.acknowledged), self.keys_after_start(str(directory)))
+
+    def test_nothing_passes_over_a_rescued_copy_until_it_is_moved_away(self):
+        directory, node = self.started_with_key()
+        os.rename(shutil.copy(directory / DATABASE, self.path("old")), directory / DATABASE)
+        node.end()
+        for words in (["node", "--check"], ["recover", "--force"], ["keys"]):
+            result = gossip(*words, "--dir", directory)
+            self.assertEqual(result.code, CONFIGURATION, result)
+            self.assertIn("move that copy away", result.err)
+        os.rename(directory / "store.db.rescued", self.path("kept"))
+        self.start(str(directory))
+
+
+class DirectoryTest(Fixture):
+    def test_a_node_whose_directory_is_removed_warns_and_goes_on(self):
+        directory, node = self.started_with_key()
+        writer = Writer(str(directory))
+        writer.await_more()
+        shutil.rmtree(directory)
+        node.wait_line("event=directory-gone")
+        writer.await_more()
+        self.assertEqual(node.end()[0], OK)
+        self.assertFalse(directory.exists())
+
+    def test_a_node_whose_directory_is_renamed_warns_and_keeps_its_writes(self):
+        directory, node = self.started_with_key()
+        new = self.path("new")
+        os.rename(directory, new)
+        node.wait_line("event=directory-gone")
+        self.check(gossip("put", "--dir", new, "second", "2"), OK)
+        self.assertIn("removed or renamed", self.status(new)["cause"])
+        self.assertEqual(node.end()[0], OK)
+        self.assertEqual(self.keys_after_start(new), {"first", "second"})
+
+
+class FullDiskTest(Fixture):
+    @in_namespaces("-m")
+    def test_without_room_the_node_stays_up_and_tries_again(self):
+        disk = Path(self.path("disk"))
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", disk], check=True)
+        directory = self.init(directory=str(disk / "n1"))
+        node = self.start(directory)
+        peer = self.init("n2", cluster=f"{directory}/cluster.key")
+        self.start(peer, "--join", node.address)
+        for i in range(200):
+            self.assertEqual(gossip("put", "--dir", directory, f"big{i}", "-", stdin=os.urandom(50000)).code, OK)
+        volume = os.statvfs(disk)
+        (disk / "filler").write_bytes(bytes(volume.f_bavail * volume.f_frsize - 200000))
+        writer = Writer(directory)
+        wait_until(lambda: writer.acknowledged, "a put is acknowledged")
+        os.unlink(f"{directory}/{DATABASE}")
+        self.assertIn("do not stop the node", node.wait_line("event=disk-full"))
+        writer.join(PATIENCE)
+        self.check(gossip("put", "--dir", directory, "late", "1"), NO, err="deleted or replaced")
+        self.check(gossip("delete", "--dir", directory, "big1"), NO, err="deleted or replaced")
+        self.assertEqual(gossip("get", "--dir", directory, "k0").code, OK)
+        self.assertIn("deleted or replaced", self.status(directory)["cause"])
+        self.assertEqual(gossip("put", "--dir", peer, "theirs", "1", "--received-by", "1", "--timeout", "2s").code,
+                         TIMED_OUT)
+        self.assertIsNone(node.process.poll())
+
+        os.unlink(disk / "filler")
+        node.wait_line("event=failed")
+        self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        self.assertTrue(self.follow_step(node))
+        keys = self.keys_after_start(directory)
+        self.assertLessEqual({"big1", *writer.acknowledged}, keys)
+        self.assertNotIn("late", keys)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *(part for name in sys.argv[2:] for part in ("-k", name))])
