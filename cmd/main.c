@@ -54,22 +54,6 @@ static bool fill_descriptors(void)
     return true;
 }
 
-static void end_as_by_signal(int number)
-{
-    _exit(128 + number);
-}
-
-/* The first process of a container gets no signal for which it has no handler. */
-static void let_signals_end_first_process(void)
-{
-    sigset_t signals;
-
-    signals_to_end(&signals);
-    for (int number = 1; number < NSIG && getpid() == 1; number++)
-        if (sigismember(&signals, number) == 1)
-            signal(number, end_as_by_signal);
-}
-
 int main(int argc, char **argv)
 {
     enum exit_code code;
@@ -82,7 +66,7 @@ int main(int argc, char **argv)
      * not kill the process. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
-    let_signals_end_first_process();
+    signals_end_first_process();
     code = run(argc, argv);
     if ((fflush(stdout) != 0 || ferror(stdout)) && errno != EPIPE && code == EXIT_OK)
         return complain_of_system("cannot write to", "standard output", "check where it goes");

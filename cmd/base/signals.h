@@ -11,6 +11,14 @@
  * the background, and nohup with SIGHUP. Blocked, they would be reported all the same. */
 void signals_to_end(sigset_t *ret_signals);
 
+/* The first process of a container gets no signal for which it has no handler. So this gives it one
+ * for these three, which ends it. */
+void signals_end_first_process(void);
+
+/* That handler, or SIG_DFL: what a signal has if no verb has taken it over. */
+typedef void signal_handler(int number);
+signal_handler *signals_usual_handler(int number);
+
 /* The name of one of these three, without "SIG". */
 const char *signals_name(int number);
 

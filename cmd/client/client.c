@@ -209,8 +209,8 @@ int client_head(struct client *client, struct http_head *ret_head)
 {
     int error = http_reader_head(&client->reader, ret_head);
 
-    /* Each answer of a node has the header Gossip-Exit. */
-    if (error < 0 || ret_head->status < 300 || ret_head->exit_code >= 0)
+    /* Each answer of a node has the header Gossip-Exit. Only a URL can have a proxy before it. */
+    if (error < 0 || ret_head->exit_code >= 0 || (ret_head->status < 300 && !client->headers.data))
         return error;
     client->foreign_status = ret_head->status;
     return ret_head->status >= 502 && ret_head->status <= 504 ? HTTP_ERR_AWAY : HTTP_ERR_FOREIGN;
@@ -225,10 +225,10 @@ void client_complain_of_stranger(const struct client *client, const char *path, 
         complain("the proxy on %s gets no answer from the node (HTTP status %d); %s", path,
                  client->foreign_status, next);
     else
-        complain(
-            "a proxy or another server on %s has refused the request (HTTP status %d), and not the "
-            "node's API; %s",
-            path, client->foreign_status, next);
+        complain("a proxy or another server on %s has answered the request (HTTP status %d), and "
+                 "not the "
+                 "node's API; %s",
+                 path, client->foreign_status, next);
 }
 
 int client_body(struct client *client, void *buffer, size_t capacity)

@@ -9,6 +9,7 @@
 
 #include "cmd/base/child.h"
 #include "cmd/base/input.h"
+#include "cmd/base/signals.h"
 #include "gossip/format/identity.h"
 #include "gossip/format/opening.h"
 #include "gossip/retention.h"
@@ -99,18 +100,20 @@ static void remove_copy(int number)
     }
     if (copy.place)
         rmdir(copy.place);
-    signal(number, SIG_DFL);
+    signal(number, signals_usual_handler(number));
     raise(number);
 }
 
 /* Leaves alone a signal that is ignored, or has another handler. */
-static void replace_handlers(void (*from)(int), void (*to)(int))
+static void replace_handlers(bool removes)
 {
     for (size_t i = 0; i < sizeof(ending_signals) / sizeof(ending_signals[0]); i++) {
+        signal_handler *usual = signals_usual_handler(ending_signals[i]);
         struct sigaction action;
 
-        if (sigaction(ending_signals[i], NULL, &action) == 0 && action.sa_handler == from)
-            signal(ending_signals[i], to);
+        if (sigaction(ending_signals[i], NULL, &action) == 0 &&
+            action.sa_handler == (removes ? usual : remove_copy))
+            signal(ending_signals[i], removes ? remove_copy : usual);
     }
 }
 
@@ -118,7 +121,7 @@ static void remove_at_signal(const struct directory *directory, const char *file
 {
     copy.directory = directory->descriptor;
     snprintf(copy.name, sizeof(copy.name), "%s", file);
-    replace_handlers(SIG_DFL, remove_copy);
+    replace_handlers(true);
 }
 
 /* A store's explanation without the path before it and the advice after it. */
@@ -255,5 +258,5 @@ void files_close(struct files *files)
         files->store->ops->close(files->store);
     gossip_identity_destroy(files->identity);
     *files = (struct files){0};
-    replace_handlers(remove_copy, SIG_DFL);
+    replace_handlers(false);
 }

@@ -755,6 +755,7 @@ static int refresh_tokens(struct gossip_server *server)
         host_serve(server->gossip, 1 + API_BEARER);
         http_review(port);
     }
+    host_hold_share(server->gossip, tokens_are_in_doubt(server->tokens) ? 1 + API_BEARER : 0);
     if (server->epoll < 0 || tokens_are_in_doubt(server->tokens) == was_in_doubt)
         return GOSSIP_OK;
     /* Requests that nobody serves would wake a program's loop without end. */

@@ -10,6 +10,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/base/ticker.h"
+#include "cmd/base/signals.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/preview.h"
 #include "cmd/verbs/undo_hint.h"
@@ -198,7 +199,8 @@ static bool begin_watch(struct undoing *undoing)
     sigemptyset(&undoing->signals);
     sigaddset(&undoing->signals, SIGHUP);
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
-        if (sigaction(endings[i], NULL, &action) == 0 && action.sa_handler == SIG_DFL &&
+        if (sigaction(endings[i], NULL, &action) == 0 &&
+            action.sa_handler == signals_usual_handler(endings[i]) &&
             !sigismember(&undoing->mask, endings[i]))
             sigaddset(&undoing->signals, endings[i]);
     pthread_sigmask(SIG_BLOCK, &undoing->signals, NULL);

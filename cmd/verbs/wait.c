@@ -31,14 +31,15 @@ enum {
     LOOK_MS = 20,     /* The time between two looks whether a node is up. */
 };
 
-/* Whether the node answers. A node that is ending may still accept a connection. */
-static bool answers(struct client *client)
+/* Asks whether the node answers, and returns as client_head(). A node that is ending may still
+ * accept a connection. */
+static int ask_for_life(struct client *client, int patience_ms)
 {
     struct http_head head;
 
-    client->patience_ms = GRACE_MS;
-    return client_send(client, "GET", "/v1/start", true, NULL, 0) &&
-           client_head(client, &head) == HTTP_OK;
+    client->patience_ms = patience_ms;
+    return client_send(client, "GET", "/v1/start", true, NULL, 0) ? client_head(client, &head)
+                                                                  : HTTP_ERR_AWAY;
 }
 
 /* Looks once. EXIT_OK: a node is up. EXIT_NO_NODE, without an error message: not yet. */
@@ -54,10 +55,19 @@ static enum exit_code look(const char *path, bool must_answer, uint64_t end_ms)
     code = client_locate(path, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = client_connect_until(&directory, most(end_ms, now_ms() + LEAST_MS), &client);
+    end_ms = most(end_ms, now_ms() + LEAST_MS);
+    code = client_connect_until(&directory, end_ms, &client);
     if (code == EXIT_OK) {
+        int error = HTTP_OK;
+
         /* A proxy takes connections also while the node is away. */
-        if ((must_answer || remote_is_url(path)) && !answers(&client))
+        if (remote_is_url(path))
+            error = ask_for_life(
+                &client, (int)least(most((uint64_t)timeout_until(end_ms), LEAST_MS), GRACE_MS));
+        else if (must_answer)
+            error = ask_for_life(&client, GRACE_MS);
+        /* The request that follows says what else has answered. */
+        if (error != HTTP_OK && (must_answer || error != HTTP_ERR_FOREIGN))
             code = EXIT_NO_NODE;
         client_close(&client);
     }
@@ -110,7 +120,8 @@ static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
     long pid;
 
     snprintf(lock, sizeof(lock), "%s/" DIRECTORY_STORE ".lock", path);
-    while (spent_ms < *timeout_ms && (remote_is_url(path) || access(path, F_OK) == 0) &&
+    while ((spent_ms < *timeout_ms || (spent_ms == 0 && remote_is_url(path))) &&
+           (remote_is_url(path) || access(path, F_OK) == 0) &&
            (code = look(path, false, begun_ms + *timeout_ms)) == EXIT_NO_NODE &&
            (spent_ms < LAUNCH_MS || lock_find_holder(lock, &pid))) {
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);

@@ -51,6 +51,7 @@ struct gossip {
     struct results results[REQUESTER_TTL];
     enum requester requester; /* Of the publications that come now. */
     unsigned share;
+    unsigned held_share; /* See host_hold_share(). */
     uint64_t request;
     bool was_incomplete; /* As in the publication whose result was popped last. */
 

@@ -88,6 +88,11 @@ void host_serve(struct gossip *gossip, unsigned share)
     gossip->request = 0;
 }
 
+void host_hold_share(struct gossip *gossip, unsigned share)
+{
+    gossip->held_share = share;
+}
+
 void host_begin_request(struct gossip *gossip)
 {
     gossip->request = gossip->ticket + 1;

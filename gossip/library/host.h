@@ -46,6 +46,10 @@ enum { HOST_SHARES = 5 };
 void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
 
+/* While the rights of a socket's clients are in doubt, the queue stops at that share's first
+ * publication. 0: it goes on. */
+void host_hold_share(struct gossip *gossip, unsigned share);
+
 /* The following publications belong to one request of a socket. They keep their order, and do not
  * wait while the conditions of others wait for the node's values. */
 void host_begin_request(struct gossip *gossip);

@@ -51,7 +51,8 @@ static bool may_step_next(const struct gossip *gossip)
 {
     const struct publication *next = gossip->next;
 
-    if (queue_awaits_mending(gossip))
+    if (queue_awaits_mending(gossip) ||
+        (next != NULL && next->share != 0 && next->share == gossip->held_share))
         return false;
     return next != NULL && gossip_node_may_publish(gossip->node) &&
            !conditions_hold_back(gossip, next) &&

@@ -11,7 +11,7 @@ from urllib.parse import urlencode
 
 from ._data import Batch, Value
 from ._driver import Port, Write
-from ._errors import Closed, Invalid, Old, TimedOut, advise, again
+from ._errors import Away, Closed, Invalid, Old, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
 from ._system import logger
@@ -126,8 +126,8 @@ def awaiting_values(complete: bool) -> Iterator[None]:
     """Put it around a read. If that waits for the node's values, TimedOut says so."""
     try:
         yield
-    except TimedOut:
-        if not complete:
+    except TimedOut as error:
+        if not complete or isinstance(error, Away):
             raise
         raise TimedOut("the time is over, and the node still lacks its values, or does not answer; try again "
                        "with a longer timeout. `gossip status` says what the node waits for") from None

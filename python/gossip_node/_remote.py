@@ -229,9 +229,16 @@ class Remote(Threaded):
 
     def _check_views(self, now: float) -> None:
         def probe() -> Steps[None]:
-            with contextlib.suppress(Error):  # The streams notice a node that is away.
+            try:
                 yield from self._fetch("ask the node", "GET", "/v1/start")
-            self._heard, self._is_probing = time.monotonic(), False
+                self._heard = time.monotonic()
+            except Error as error:
+                # The streams notice a node that is away, unless a proxy keeps them open.
+                if isinstance(error, Away) and self._place.host:
+                    yield Wait(until=time.monotonic() + PROBE_S)
+                else:
+                    self._heard = time.monotonic()
+            self._is_probing = False
 
         if now > self._turned + FRESH_S:
             self._needed = self.moment = self.moment + 1
@@ -337,7 +344,7 @@ class Remote(Threaded):
                 yield from link.request(method, target, body)
             except OSError:
                 raise self._broken(doing) from None
-            if link.status >= 300 and "gossip-exit" not in link.headers:
+            if (link.status >= 300 or self._place.host) and "gossip-exit" not in link.headers:
                 raise of_stranger(doing, link.status)
             undo.pop_all()
         return link

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._data import Batch, Value, Version
 from ._driver import Port, Reading, Request, Write
-from ._errors import Error, Invalid, TimedOut, Unconfirmed, again
+from ._errors import Away, Error, Invalid, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, awaiting_values,
                      bytes_of, deletes_of, gets_of, invitation_of, late, line_of, puts_of, read_events,
                      seconds_of, when_dropped, write_of)
@@ -346,6 +346,8 @@ class Node(BaseNode):
         limit = seconds + ANSWER_S if token is None else max(seconds, ANSWER_S)
         try:
             return cast(bool, await self._call(limit, self._port.driver.wait, token, seconds))
+        except Away:  # A proxy's 504 is a TimedOut too.
+            raise
         except TimedOut:
             return False
 

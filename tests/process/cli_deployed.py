@@ -16,7 +16,9 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 import unittest
+import unittest.mock
 from pathlib import Path
 
 from fixture import (CONFIGURATION, GOSSIP, INPUT_OUTPUT, LOCKED, NO, NO_NODE, OK, OWN_ADDRESS, PATIENCE, PERMISSION,
@@ -138,17 +140,46 @@ class SecretTest(Fixture):
 
     @in_namespaces("-m")
     def test_a_mount_that_has_lost_its_file(self):
-        self.save("outside", LINES)
-        subprocess.run(["mount", "--bind", self.path("outside"), self.path("tokens")], check=True)
-        self.addCleanup(subprocess.run, ["umount", self.path("tokens")], check=True)
+        for keeps_old in (True, False):
+            self.save("outside", LINES)
+            subprocess.run(["mount", "--bind", self.path("outside"), self.path("tokens")], check=True)
+            self.up()
+            self.save("new", KEPT)
+            subprocess.run(["mv", *["-b"] * keeps_old, self.path("new"), self.path("outside")], check=True)
+            self.node.wait_line("event=tokens-refused")
+            self.check(gossip("status", "--dir", self.n1, "--exit-code"), NO, err="api-tokens")
+            self.node.end()
+            if not keeps_old:
+                self.up()
+                self.assertIn("mount its folder", self.do("status"))
+                self.assertEqual(self.ask(READER, "GET", "/v1/clock")[0], 200)
+            subprocess.run(["umount", self.path("tokens")], check=True)
+
+    def test_a_descriptor_stands_for_the_name_of_its_file(self):
+        with open(self.path("tokens"), "rb") as file:
+            self.node = self.start(self.n1, "--api", self.api, "--api-tokens", f"/proc/{os.getpid()}/fd/{file.fileno()}")
+            self.api = self.node.wait_line("event=ready").split(" api=")[1].split()[0]
+            self.write_tokens(KEPT)
+            wait_until(lambda: self.ask(WRITER, "GET", "/v1/clock")[0] == 401, "the token is revoked")
+
+    def test_status_judges_the_file_right_after_a_change(self):
         self.up()
-        self.save("new", KEPT)
-        os.replace(self.path("new"), self.path("outside"))
-        self.node.wait_line("event=tokens-refused")
-        self.check(gossip("status", "--dir", self.n1, "--exit-code"), NO, err="api-tokens")
-        self.assertIn("mount its folder", self.do("status"))
-        self.node.end()
-        self.refuse_node(self.n1, CONFIGURATION, "mount its folder", "--api", self.api, "--api-tokens", self.path("tokens"))
+        for lines, code in ("faulty\n", NO), (LINES, OK):
+            self.write_tokens(lines)
+            self.assertEqual(gossip("status", "--dir", self.n1, "--exit-code").code, code)
+
+    def test_a_write_that_waits_is_not_committed_while_the_file_is_missing(self):
+        self.up("--join", "127.0.0.1:9", "--alone-after", "2s")
+        began = time.monotonic()
+        connection = self.connect()
+        connection.request("PUT", "/v1/value?key=k", "v", headers={"Authorization": "Bearer " + WRITER})
+        time.sleep(max(0, began + 1.3 - time.monotonic()))  # The wait ends in the second of doubt.
+        os.unlink(self.path("tokens"))
+        if gossip("get", "--dir", self.n1, "k").code == OK:
+            self.skipTest("this machine is too slow")
+        with self.assertRaises(ConnectionError):
+            connection.getresponse()
+        self.assertEqual(gossip("get", "--dir", self.n1, "k").code, NO)
 
     def test_a_descriptor_of_a_removed_file_is_no_such_mount(self):
         with open(self.path("tokens"), "rb") as file:
@@ -158,7 +189,7 @@ class SecretTest(Fixture):
 
 
 class ProxyTest(Fixture):
-    def serve_error(self, status, version="HTTP/1.1"):
+    def serve_error(self, status, version="HTTP/1.1", port=0):
         """A proxy that has only this answer. Returns its URL."""
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = version
@@ -172,17 +203,17 @@ class ProxyTest(Fixture):
             def log_message(self, *_):
                 pass
 
-        server = http.server.ThreadingHTTPServer((OWN_ADDRESS.split(":")[0], 0), Handler)
+        server = http.server.ThreadingHTTPServer((OWN_ADDRESS.split(":")[0], port), Handler)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         return "http://%s:%d" % server.server_address
 
     def test_errors_of_a_proxy_are_not_the_word_of_the_node(self):
-        for status, version in (502, "HTTP/1.1"), (503, "HTTP/1.0"), (504, "HTTP/1.1"), (404, "HTTP/1.1"), (500, "HTTP/1.1"):
+        for status, version in (502, "HTTP/1.1"), (503, "HTTP/1.0"), *((other, "HTTP/1.1") for other in (504, 404, 500, 200)):
             url, is_away = self.serve_error(status, version), status > 500
             with self.subTest(status=status):
-                for words in "get k", "keys", "status", "view --follow", "watch", "load -":  # That reads first.
+                for words in "get k", "keys", "status", "view --follow", "watch", "wait caught-up --timeout 0", "load -":  # That reads first.
                     self.check(call(READER, url, *words.split(), stdin=b"key,value\nk,v\n"), NO_NODE if is_away else INPUT_OUTPUT)
                 for words in "put k v", "delete k", "publish x", "publish --lines":
                     self.check(call(WRITER, url, *words.split(), stdin=b"x\n"), INPUT_OUTPUT, b"", ["proxy", "may"])
@@ -191,6 +222,19 @@ class ProxyTest(Fixture):
                     gossip_node.connect(url, token=READER)
                 self.assertEqual(isinstance(raised.exception, gossip_node.Away), is_away)
                 self.assertEqual(isinstance(raised.exception, gossip_node.TimedOut), status == 504)
+
+    def test_python_takes_a_late_504_for_no_end_of_its_wait(self):
+        self.up()
+        with gossip_node.connect(self.url, token=READER) as node:
+            self.node.end()
+            self.serve_error(504, port=int(self.api.rpartition(":")[2]))
+            for ask in (lambda: node.wait_caught_up(30), lambda: node.get("k", complete=True)):
+                self.assertRaisesRegex(gossip_node.Away, "proxy|ended", ask)
+
+    def test_the_port_of_the_probes_is_no_proxy(self):
+        node = self.start(self.n1, "--http", "127.0.0.1:0")
+        address = node.wait_line("event=ready").split(" http=")[1].split()[0]
+        self.check(call(READER, f"http://{address}", "wait", "up", "--timeout", "0"), OK)
 
     def test_only_reconnect_outlasts_a_busy_node(self):
         self.up()
@@ -278,7 +322,8 @@ class MachineTest(Fixture):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
             server.bind(("127.0.0.1", 53))
             for what, code in ("up", TIMED_OUT), ("caught-up", NO_NODE):  # The resolver would outlast our patience.
-                self.check(call(READER, "http://node.invalid:7080", "wait", what, "--timeout", "1s"), code)
+                for timeout in ("0", "1s"):
+                    self.check(call(READER, "http://node.invalid:7080", "wait", what, "--timeout", timeout), code)
 
     def test_the_kernel_holds_little_for_a_stream_that_is_not_read(self):
         self.up("--alone-after", "1ms")
@@ -318,6 +363,19 @@ class MachineTest(Fixture):
         container, pid = self.first_process("view", "--dir", self.n1, "--follow")
         os.kill(pid, signal.SIGTERM)
         self.assertEqual(container.wait(PATIENCE), 128 + signal.SIGTERM)
+
+    def test_first_process_cleans_up_at_a_signal(self):
+        self.up()
+        self.assertEqual(gossip("load", "--dir", self.n1, "-", stdin=b"key,value\n" + b"".join(
+            b"k%d,%s\n" % (i, b"v" * 500) for i in range(1000))).code, OK)
+        self.do("backup", self.path("copy.db"))
+        os.mkdir(self.path("tmp"))
+        with unittest.mock.patch.dict(os.environ, TMPDIR=self.path("tmp")):
+            container, pid = self.first_process("view", "--backup", self.path("copy.db"))  # It blocks at its pipe.
+        self.assertTrue(os.listdir(self.path("tmp")))
+        os.kill(pid, signal.SIGTERM)
+        self.assertEqual(container.wait(PATIENCE), 128 + signal.SIGTERM)
+        self.assertFalse(os.listdir(self.path("tmp")))
 
 
 def children(pid):

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "gossip/library/host.h"
+#include "gossip/library/handle.h"
 #include "gossip/reader.h"
 
 enum { OLD, NEW };
@@ -133,6 +133,33 @@ static void cut_off_node_ends_each_wait(struct story *story)
     }
 }
 LONG_STORY(cut_off_node_ends_each_wait, 2)
+
+/* The world knows no clients, so this runs the node by itself, and the world does not go on. */
+static void timeout_runs_once_the_earlier_write_is_done(struct story *story)
+{
+    struct world *world = story_begin_with(story, 1, &(struct world_options){.unchecked = true});
+    struct gossip *gossip = world_gossip(world, world_add(world));
+    struct gossip_publication put = story_put_of("off", NULL);
+    struct gossip_result result;
+    uint64_t ticket;
+
+    world_isolate(world, NEW);
+    world_run(world, 2 * ALONE_MS);
+    set_default(world, NEW, STORY_KEY, true, STALL_MS);
+    put.client = 2;
+    put.key = "other";
+    assert_int_equal(gossip_publish_with(gossip, &put, &ticket), GOSSIP_OK);
+    put.key = STORY_KEY;
+    put.condition = GOSSIP_IF_ABSENT;
+    put.timeout_ms = 500;
+    assert_int_equal(gossip_publish_with(gossip, &put, &ticket), GOSSIP_OK);
+    while (gossip_timeout_ms(gossip) == 0)
+        assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    assert_int_equal(gossip_result_pop(gossip, &result), 1);
+    assert_int_equal(conditions_deadline_ms(gossip), handle_now_ms(gossip) + 500);
+    story_end(story);
+}
+LONG_STORY(timeout_runs_once_the_earlier_write_is_done, 2)
 
 /* A plain put waits out the start whatever its timeout, and so does a conditional one. */
 static void timeout_runs_only_while_values_come(struct story *story)
@@ -297,6 +324,7 @@ int main(void)
         STORY_TEST(cut_off_node_names_the_key),
         STORY_TEST(first_read_says_that_values_lack),
         STORY_TEST(timeout_runs_only_while_values_come),
+        STORY_TEST(timeout_runs_once_the_earlier_write_is_done),
         STORY_TEST(ten_new_nodes_change_no_value),
     };
 

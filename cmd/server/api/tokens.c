@@ -43,13 +43,15 @@ struct permits {
 
 struct tokens {
     char *path;
+    char source[PATH_MAX]; /* As find_mount() has found it at the start. */
     struct permits permits;
     struct stat status; /* At the last reading; all zero if there was no file. */
     bool is_settled;
     uint64_t looked_ms;
     uint64_t read_ms;
-    uint64_t doubt_ms; /* Since when the file may be half written; 0: it is not. */
-    char fault[FAULT_SIZE];
+    uint64_t doubt_ms;       /* Since when the file may be half written; 0: it is not. */
+    char fault[FAULT_SIZE];  /* Of the last reading that has counted. */
+    char latest[FAULT_SIZE]; /* Of the very last one: `status` may come right after a change. */
 };
 
 static void hash_of(const char *domain, const void *data, size_t size,
@@ -210,19 +212,48 @@ static int read_open(int file, const struct stat *status, struct permits *permit
     return error;
 }
 
-/* Whether the path still leads to a file that has no name any more. Only a mount of that one file
- * does so, and it never shows the new file. A descriptor in /dev/fd has no real path. */
-static bool is_left_behind(const char *path, const struct stat *status)
+/* Fills ret_source with the name that a file has outside, if it is mounted by itself; else empties
+ * it. https://man7.org/linux/man-pages/man5/proc_pid_mountinfo.5.html */
+static void find_mount(const char *path, char ret_source[PATH_MAX])
 {
-    char *real = status->st_nlink == 0 ? realpath(path, NULL) : NULL;
+    char *real = realpath(path, NULL);
+    FILE *mounts = real ? fopen("/proc/self/mountinfo", "re") : NULL;
+    char *line = NULL;
+    size_t capacity = 0;
+
+    *ret_source = '\0';
+    while (mounts && getline(&line, &capacity, mounts) > 0) {
+        char *rest = line;
+        char *fields[5];
+
+        for (size_t i = 0; i < 5; i++)
+            fields[i] = strsep(&rest, " ");
+        if (fields[4] && strcmp(fields[4], real) == 0)
+            snprintf(ret_source, PATH_MAX, "%s", fields[3]);
+    }
+    if (mounts)
+        fclose(mounts);
+    free(line);
+    free(real);
+}
+
+/* A mount of one file goes on showing it after it has lost its name outside, or got another. A
+ * descriptor in /dev/fd has no real path. */
+static bool is_left_behind(const struct tokens *tokens)
+{
+    char *real = tokens->status.st_nlink == 0 ? realpath(tokens->path, NULL) : NULL;
+    char source[PATH_MAX] = "";
     struct stat now;
     bool is = real && stat(real, &now) == 0 && now.st_nlink == 0;
 
     free(real);
-    return is;
+    if (*tokens->source)
+        find_mount(tokens->path, source);
+    return is || (*source && strcmp(source, tokens->source) != 0);
 }
 
-/* NOT_FOUND if there is no file. The caller clears permits in any case. */
+/* NOT_FOUND if there is no file; STALE if it is sound, but left behind. The caller clears permits
+ * in any case. */
 static int read_file(struct tokens *tokens, struct permits *permits, char ret_fault[FAULT_SIZE])
 {
     int file = open(tokens->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
@@ -230,13 +261,13 @@ static int read_file(struct tokens *tokens, struct permits *permits, char ret_fa
 
     tokens->read_ms = now_ms();
     if (file >= 0 && fstat(file, &tokens->status) == 0) {
-        error =
-            is_left_behind(tokens->path, &tokens->status)
-                ? refuse(GOSSIP_ERR_INVALID,
-                         "it is mounted by itself, and was replaced or removed outside; mount its "
-                         "folder, and start the node again",
-                         ret_fault)
-                : read_open(file, &tokens->status, permits, ret_fault);
+        error = read_open(file, &tokens->status, permits, ret_fault);
+        if (error == GOSSIP_OK && is_left_behind(tokens))
+            error =
+                refuse(GOSSIP_ERR_STALE,
+                       "it is mounted by itself, and was replaced or removed outside; mount its "
+                       "folder, and start the node again",
+                       ret_fault);
     } else {
         error = refuse(errno == ENOENT || errno == ENOTDIR ? GOSSIP_ERR_NOT_FOUND
                        : errno == EACCES                   ? GOSSIP_ERR_PERMISSION
@@ -255,14 +286,26 @@ static int read_file(struct tokens *tokens, struct permits *permits, char ret_fa
 
 int tokens_open(const char *path, struct tokens **ret_tokens)
 {
+    /* A descriptor would stay with the old file after a rename, so we take the name that it has. */
+    bool is_descriptor = strncmp(path, "/dev/fd/", 8) == 0 || strncmp(path, "/proc/", 6) == 0 ||
+                         strcmp(path, "/dev/stdin") == 0;
     struct tokens *tokens = calloc(1, sizeof(*tokens));
     char fault[FAULT_SIZE];
     int error;
 
-    if (tokens && (tokens->path = file_absolute(path)) != NULL)
+    if (tokens)
+        tokens->path = is_descriptor ? file_anchor(file_system_real(), path) : file_absolute(path);
+    if (tokens && tokens->path) {
+        find_mount(tokens->path, tokens->source);
         error = read_file(tokens, &tokens->permits, fault);
-    else
+    } else {
         error = refuse(GOSSIP_ERR_NOMEM, strerror(ENOMEM), fault);
+    }
+    /* A restart in the same container must work. The first look reports the fault. */
+    if (error == GOSSIP_ERR_STALE) {
+        tokens->status = (struct stat){0};
+        error = GOSSIP_OK;
+    }
     if (error < 0) {
         complain("--api-tokens %s: %s%s", path, fault,
                  error == GOSSIP_ERR_NOT_FOUND ? "; make it, with a line such as `TOKEN read`"
@@ -333,6 +376,7 @@ bool tokens_refresh(struct tokens *tokens, struct log *log)
     is_news =
         strcmp(fault, tokens->fault) != 0 ||
         (!is_refused && memcmp(permits.hash, tokens->permits.hash, sizeof(permits.hash)) != 0);
+    memcpy(tokens->latest, fault, sizeof(fault));
     note_doubt(tokens, is_news);
     if (tokens->doubt_ms != 0) {
         clear_permits(&permits);
@@ -371,7 +415,7 @@ bool tokens_are_in_doubt(const struct tokens *tokens)
 
 const char *tokens_fault(const struct tokens *tokens)
 {
-    return tokens && *tokens->fault ? tokens->fault : NULL;
+    return tokens && *tokens->latest ? tokens->latest : NULL;
 }
 
 /* RFC 6750, section 2.1. */

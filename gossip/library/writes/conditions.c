@@ -249,7 +249,8 @@ static bool is_sorted(const struct gossip *gossip)
 {
     const struct conditions *conditions = &gossip->conditions;
 
-    return conditions->ticket == gossip->ticket && gossip->node->now_ms < conditions->due_ms &&
+    return conditions->ticket == gossip->ticket && conditions->waiting == gossip->waiting &&
+           gossip->node->now_ms < conditions->due_ms &&
            conditions->is_paused == is_paused(gossip) &&
            conditions->may_publish == gossip_node_may_publish(gossip->node) &&
            conditions->judged_ms == readiness_judges_from_ms(gossip->node) &&
@@ -273,6 +274,7 @@ void conditions_sort(struct gossip *gossip)
         conditions->may_publish = gossip_node_may_publish(gossip->node);
         conditions->judged_ms = readiness_judges_from_ms(gossip->node);
         refuse_overdue(gossip);
+        conditions->waiting = gossip->waiting;
         conditions->has_waiting = move_waiting_back(gossip);
     }
     if (conditions->has_waiting)

@@ -12,6 +12,7 @@ struct publication;
 
 struct conditions {
     uint64_t ticket;    /* The last one that conditions_sort() has seen. */
+    size_t waiting;     /* How many publications it has left in the queue. */
     bool may_publish;   /* What it has seen of the node then: gossip_node_may_publish(), */
     uint64_t judged_ms; /* and readiness_judges_from_ms(). */
     bool has_waiting;
