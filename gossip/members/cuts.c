@@ -255,7 +255,7 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
         return error;
     if (author->has_left)
         departure_review(node, author);
-    author->asked_until = 0;
+    author->cuts++;
     if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         issued_look_again(node);
     node->stats.contested += counted - author_have(author);
@@ -334,7 +334,7 @@ static int exchange_proof(struct gossip_node *node, struct author *author,
     free(author->proof);
     author->proof = proof;
     author->has_cut_link = false;
-    author->asked_until = 0;
+    author->cuts++;
     return error < 0 ? error : node_save_record(node, proof);
 }
 

@@ -205,7 +205,7 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     author->batch_first = NO_INDEX;
     author->batch_last = NO_INDEX;
     author->tail = author_stored_chain(author);
-    author->asked_peer = UINT32_MAX;
+    author->claim = (struct claim){.peer = UINT32_MAX};
     author->source = UINT32_MAX;
 
     place = authors_place(authors, record->id);
@@ -299,4 +299,18 @@ bool authors_next_wait(const struct authors *authors, const struct author *autho
             return true;
     }
     return false;
+}
+
+uint64_t authors_tail(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    uint32_t number = authors_find(authors, id);
+
+    return number == NO_AUTHOR ? 0 : authors->items[number]->tail.seq;
+}
+
+uint64_t authors_cut(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    uint32_t number = authors_find(authors, id);
+
+    return number == NO_AUTHOR ? 0 : authors->items[number]->stored.cut;
 }

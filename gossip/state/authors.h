@@ -93,12 +93,17 @@ struct author {
     uint8_t asked_id[GOSSIP_ID_SIZE]; /* waits_id and waits_seq, when we last asked for them. */
     uint64_t asked_seq;
 
-    uint32_t source;      /* The peer that brought its last delivered event. */
-    uint64_t requested;   /* Its writer has asked us to push the events up to here: forward.c. */
-    uint32_t asked_peer;  /* The peer that was last asked for its events. */
-    uint64_t asked_until; /* Ask no other peer before then. */
-    uint64_t left_out_ms; /* Since when the answers of asked_peer lack this author, or 0. */
-    uint64_t named;       /* Its last event that an event of another key had seen. */
+    uint32_t source;    /* The peer that brought its last delivered event. */
+    uint64_t requested; /* Its writer has asked us to push the events up to here: forwarder.c. */
+    /* Which peer is asked for its events: sync/claims.h. */
+    struct claim {
+        uint32_t peer;        /* The one that was last asked. */
+        uint64_t until_ms;    /* Ask no other peer before then, */
+        unsigned cuts;        /* unless the author's count of cuts has changed. */
+        uint64_t left_out_ms; /* Since when the answers of that peer lack this author, or 0. */
+    } claim;
+    unsigned cuts;  /* How often its cut, or the proof of that, has changed in this run. */
+    uint64_t named; /* Its last event that an event of another key had seen. */
     /* Until then we assume that it tells its events only to some nodes: see spread.c. */
     uint64_t selective_until;
     bool disagreed; /* A peer has shown another head. The user is told once. */
@@ -242,5 +247,9 @@ bool authors_lack(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE
 struct frame_entries author_waits(const struct author *author);
 bool authors_next_wait(const struct authors *authors, const struct author *author,
                        struct frame_entries *entries, struct frame_entry *ret_entry);
+
+/* The end of an author's chain here, and its cut; 0 if the author is not known. */
+uint64_t authors_tail(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
+uint64_t authors_cut(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
 
 #endif

@@ -136,11 +136,6 @@ void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
     peer->near_ms = rtt_ms < peer->near_ms ? rtt_ms : (15 * peer->near_ms + rtt_ms + 15) / 16;
 }
 
-uint64_t peer_least_pause(const struct peer *peer)
-{
-    return peer->rtt_ms < RTT_SLOW_MS ? 0 : 2 * peer_patience(peer);
-}
-
 uint64_t peer_patience(const struct peer *peer)
 {
     uint64_t patience = 2 * peer->rtt_ms + 200;
@@ -454,6 +449,9 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     /* The new process has told us nothing yet. But it may have got a list that we sent to the old
      * one, so we send our list again: UINT64_MAX matches no list. */
     peer->spread = (struct spread_peer){.told = peer->spread.told == 0 ? 0 : UINT64_MAX};
+    peer->fitness = (struct fitness){0};
+    peer->forward = (struct forward_peer){0};
+    peer->lease = (struct lease){0};
     replay_reset(&peer->rings->window, counter);
     return GOSSIP_OK;
 }

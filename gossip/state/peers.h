@@ -53,7 +53,7 @@ enum {
     ASKERS_KEPT = 4, /* Peers that wait for our word on one other peer. */
 };
 
-/* How fast a peer sends what we have asked for: sync/race.h. */
+/* How fast a peer sends what we have asked for: sync/claims.h. */
 struct race_entry {
     uint8_t author[GOSSIP_ID_SIZE]; /* Of its last part. */
     uint64_t begun_ms;              /* When the present lap began; 0: no part has come yet. */
@@ -75,12 +75,15 @@ struct pull {
         uint8_t author[GOSSIP_ID_SIZE];
         uint32_t number; /* Local number of the author, or NO_AUTHOR if it was unknown. */
         uint64_t last;
-        uint64_t cut;       /* Also ask for the record that made this cut; 0: no cut. */
-        uint64_t tail;      /* End of the author's chain here when we asked. */
-        uint64_t had;       /* The author's cut here when we asked. */
-        uint64_t proven_ms; /* When we first asked for this author, or its last run was whole. */
-        bool is_begun;      /* The peer has sent some of it, or has left it out of an answer. */
-    } * wants;              /* Room for GOSSIP_WANTS_MAX, or NULL. */
+        uint64_t cut;  /* Also ask for the record that made this cut; 0: no cut. */
+        uint64_t tail; /* End of the author's chain here when we asked. */
+        uint64_t had;  /* The author's cut here when we asked. */
+        struct trust {
+            uint64_t
+                proven_ms; /* When we first asked for this author, or its last run was whole. */
+            bool is_begun; /* The peer has sent some of it, or has left it out of an answer. */
+        } trust;
+    } * wants; /* Room for GOSSIP_WANTS_MAX, or NULL. */
     size_t want_count;
     uint32_t count;    /* Parts of the answer; 0: no part has told that yet. */
     uint32_t received; /* Parts that have arrived. */
@@ -96,14 +99,20 @@ struct pull {
     uint64_t dropped; /* stats.dropped when the last window of the answer began. */
     uint64_t begun_ms;
     uint64_t deadline_ms; /* Give up then, unless something new comes. */
+    uint64_t refused_at;  /* 1 + the peer's revision when we last refused a run of it. */
+};
+
+/* What a peer has promised by being asked, and how far we trust it: sync/claims.h. */
+struct promise {
     /* Ask no other peer for the same before then. UINT64_MAX: others may be asked. */
-    uint64_t promise_ms;
-    uint64_t proven_ms;  /* When the last complete events that we asked for came. */
-    uint64_t refused_at; /* 1 + the peer's revision when we last refused a run of it. */
+    uint64_t until_ms;
+    uint64_t proven_ms; /* When the last complete events that we asked for came. */
     /* The last answer has left authors out. Pulls that begin before this time get no new trust for
      * those. For the authors that we do not know, their trust began at unknown_ms; 0: none. */
     uint64_t left_out_until;
     uint64_t unknown_ms;
+    bool has_failed;  /* It did not bring what it had promised. Ask others for the same. */
+    bool passed_over; /* We did not ask it for something that another peer was bringing. */
     struct race_entry race;
 };
 
@@ -212,14 +221,17 @@ enum forward_fitness {
     FITNESS_UNABLE,  /* It takes no events. */
 };
 
-/* Whether we and one peer forward events for each other: sync/forward.h. */
+/* What we and one peer have told each other of our lines: sync/fitness.h. */
+struct fitness {
+    enum forward_fitness level;
+    unsigned offers;  /* Our questions about it that the peer has not answered. */
+    uint64_t said_ms; /* When the peer last told it, or we asked. */
+    uint64_t told_ms; /* When we last told ours, unasked. */
+};
+
+/* A peer as one that could forward for us, or that our forwarder serves: sync/forward.h. */
 struct forward_peer {
-    enum forward_fitness fitness;
-    unsigned offers;      /* Our questions about its fitness that it has not answered. */
-    uint64_t said_ms;     /* When it last told its fitness, or we asked. */
-    uint64_t told_ms;     /* When we last told it ours, unasked. */
     uint64_t failed_ms;   /* When it last failed as our forwarder or monitor; 0: never. */
-    uint64_t until_ms;    /* Until when we pass its events on. */
     uint64_t withheld;    /* The first own event that we last did not serve to it, */
     uint64_t withheld_ms; /* and since when. */
 };
@@ -235,7 +247,6 @@ struct spread_peer {
     uint8_t pruned[GOSSIP_SPREAD_AUTHORS / 8]; /* One bit for each author, by number. */
 
     struct relay_peer relay;
-    struct forward_peer forward;
 
     /* What we have told the peer. */
     uint64_t told;   /* XOR over the ids of the nodes that we did not hear then; 0: none. */
@@ -343,14 +354,13 @@ struct peer {
     struct path path;
 
     struct pull pull;
+    struct promise promise;
     size_t window_bytes; /* How much to ask for in the next pull. */
     /* Ask for no more than this, since a larger window was lost; 0: none was lost. */
     size_t window_limit;
     unsigned wholes;   /* Windows of that size that came whole since then. */
     unsigned patience; /* Try a larger window after this many. */
-    bool failed;       /* It did not bring what it had promised. Ask others for the same. */
     size_t next_witness;
-    bool passed_over; /* We did not ask it for something that another peer was bringing. */
 
     const struct signed_record *end; /* The eviction that excludes it, or NULL; see standing.h. */
     bool is_untold;                  /* It must be told of its eviction. */
@@ -358,6 +368,11 @@ struct peer {
     uint64_t told_ms;                /* When it was last told. */
 
     struct spread_peer spread; /* Which events to pass on to it. */
+    struct fitness fitness;
+    struct forward_peer forward;
+    struct lease {
+        uint64_t until_ms; /* Until then we pass its events on: sync/forwarder.h. */
+    } lease;
     struct peer_budget budget;
     struct holdings holdings;
     struct records_first records_first;
@@ -458,6 +473,12 @@ static inline void targets_stir(struct peers *peers)
     peers->target_due_ms = 0;
 }
 
+/* Whether peer is alive and still takes events. */
+static inline bool peer_is_there(const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_ALIVE && !peer->has_left;
+}
+
 /* Whether we wait for the answer to an exchange with peer, and whether one is to begin at once or
  * right after that. */
 bool peer_has_open_exchange(const struct peer *peer);
@@ -512,10 +533,6 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
-
-/* The least pause between routine exchanges with peer. It is 0 unless its round trip is so long
- * that the line is probably narrow and full. Digests would then take much of it from the events. */
-uint64_t peer_least_pause(const struct peer *peer);
 
 /* How long to wait for an answer of peer. After that, what was sent counts as lost. */
 uint64_t peer_patience(const struct peer *peer);

@@ -152,7 +152,7 @@ struct pace {
 struct turns {
     uint32_t next_peer; /* Where the search for the next peer to ask begins. */
     uint32_t watched;   /* The peer that we ask more often than others, or NO_PEER. */
-    uint64_t slow_ms;   /* No slow peer gets a turn before then: see peer_least_pause(). */
+    uint64_t slow_ms;   /* No slow peer gets a turn before then: see uplink_least_pause(). */
 };
 
 /* Own events that wait for the next push. A push of several events has only one signature, which
@@ -187,6 +187,8 @@ struct uplink {
     uint64_t needed_ms;            /* When direct pushes last would not have fitted; 0: never. */
     uint64_t trial_ms;             /* When a narrow node tries direct pushes again. */
     unsigned trials;               /* Such trials that have failed in a row. */
+    uint64_t carried_rate;         /* What one flow has got through a line that was never full. */
+    uint64_t patience_ms;          /* See uplink_patience_ms(); 0: it was never measured. */
     uint64_t routine_ms[ROUTINES]; /* When a full line has room for each again. */
 };
 
@@ -197,13 +199,16 @@ struct slots {
     uint64_t takeover_ms;
 };
 
-/* The own events that a peer passes on for us: forward.c. There is a monitor exactly if there is a
- * forwarder, and a tick is due while that has events that are not confirmed. */
+/* sync/forward.h explains the states. */
+enum forwarding_state { FORWARDING_DIRECT, FORWARDING_IDLE, FORWARDING_WATCHED };
+
+/* The own events that a peer passes on for us: forward.c. */
 struct forwarding {
-    uint32_t forwarder; /* NO_PEER: we push directly. */
-    uint32_t monitor;
-    uint32_t dismissed; /* A former forwarder that must be told so, or NO_PEER. */
-    uint32_t author;    /* The epoch that the next two are of. */
+    enum forwarding_state state;
+    struct peer *forwarder; /* Neither of these two is set while the state is DIRECT. */
+    struct peer *monitor;
+    struct peer *dismissed; /* A former forwarder that must be told so, or NULL. */
+    uint32_t author;        /* The epoch that the next two are of. */
     uint64_t confirmed; /* The monitor has the events up to here, or they were pushed directly. */
     uint64_t handed;    /* Those up to here were pushed. */
     uint64_t handed_bytes; /* Of the events after owed.seq. */
@@ -228,24 +233,23 @@ struct forwarding {
         unsigned monitor_misses;    /* Missing ones. */
         unsigned good_ticks;
     } watch;
-    uint64_t tick_ms;   /* When to ask both again; UINT64_MAX: nothing is under way. */
-    uint64_t line_rate; /* watch.rate of the forwarder before. */
-    unsigned failures;  /* Forwarders that have failed in a row. */
-    uint64_t pause_ms;  /* We choose none before then. */
-    uint64_t seek_ms;   /* We ask no peer for its fitness before then. */
-    /* As a forwarder: the first event that a request of this batch wants; seq 0: none. */
-    struct gossip_dot request;
+    uint64_t tick_ms;  /* When to ask both again, while the state is WATCHED. */
+    unsigned failures; /* Forwarders that have failed in a row. */
+    uint64_t pause_ms; /* We choose none before then. */
+    uint64_t seek_ms;  /* We ask no peer for its fitness before then. */
 };
 
 /* The pulls from all peers: pull.c. */
 struct pulls {
-    /* When to ask again for what held-back events and early runs wait for; UINT64_MAX: never. */
-    uint64_t repair_ms;
-    uint64_t repair_delay_ms;  /* Pause before that; 0 before the first time. */
-    uint64_t repair_delivered; /* stats.delivered at the last time. */
-    uint64_t pulled_ms;        /* When a pull last got further. */
-    uint64_t records_from_ms;  /* No peer is asked for a long range of records before then. */
-    uint64_t promise_max_ms;   /* The longest promise, as of the last pull that began. */
+    uint64_t pulled_ms;       /* When a pull last got further. */
+    uint64_t records_from_ms; /* No peer is asked for a long range of records before then. */
+};
+
+/* Asking again for what held-back events and early runs wait for: repair.c. */
+struct repair {
+    uint64_t due_ms;    /* UINT64_MAX: nothing waits. */
+    uint64_t delay_ms;  /* The pause before that; 0 before the first time. */
+    uint64_t delivered; /* stats.delivered at the last time. */
 };
 
 /* The flows to all peers: flow.c. */
@@ -354,10 +358,14 @@ struct gossip_node {
     struct pace pace;
     struct turns turns;
     struct pulls pulls;
+    struct repair repair;
     struct flows flows;
     struct uplink uplink;
     struct slots slots;
     struct forwarding forwarding;
+    /* forwarder.c: the first event that a writer has asked us to pass on in this batch; seq 0:
+     * none. */
+    struct gossip_dot to_pass_on;
     struct inquiries inquiries;
     struct goals goals;
     struct readiness readiness;
@@ -377,6 +385,12 @@ struct sample {
     const struct author *author;
     bool is_whole; /* Once a round: also check the rules that need a whole list. */
 };
+
+/* The peer that passes our events on, or NULL. */
+static inline struct peer *node_forwarder(const struct gossip_node *node)
+{
+    return node->forwarding.state == FORWARDING_DIRECT ? NULL : node->forwarding.forwarder;
+}
 
 static inline uint64_t node_periods(const struct gossip_node *node, uint64_t count)
 {

@@ -17,19 +17,19 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/addresses.h"
-#include "gossip/sync/comparison.h"
 #include "gossip/sync/authentication.h"
+#include "gossip/sync/catch_up.h"
+#include "gossip/sync/comparison.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
-#include "gossip/sync/catch_up.h"
 #include "gossip/sync/liveness.h"
+#include "gossip/sync/neighbours.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/record_search.h"
 #include "gossip/sync/records_first.h"
 #include "gossip/sync/slots.h"
-#include "gossip/sync/spread.h"
 #include "gossip/sync/uplink.h"
 #include "gossip/sync/walk.h"
 
@@ -75,7 +75,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     struct wire_digest digest = {.step = STEP_OPEN};
     struct opening opening = {.walks = true, .searches = true};
     uint8_t *exchange = peer->rings->asked[peer->asked_next++ % EXCHANGES_KEPT];
-    int error = spread_tell_again(node, number);
+    int error = neighbours_tell_again(node, number);
 
     if (error < 0)
         return error;
@@ -357,7 +357,7 @@ static void revisit(struct gossip_node *node)
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
             continue;
         if (peer->revisits < REVISITS_MAX && !is_settled(node, peer) &&
-            peer_least_pause(peer) == 0) {
+            uplink_least_pause(peer) == 0) {
             peer->revisits++;
             peer_want_exchange(&node->peers, peer);
             return;

@@ -5,43 +5,26 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
-#include "gossip/state/abilities.h"
-#include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/forwarder.h"
 #include "gossip/sync/uplink.h"
 
 enum {
-    MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8,
     TICK_MS = 1000,
     STRIKES_MAX = 2,
-    /* What was sent to all peers fills a line for many ticks after it is found narrow, and a line
-     * below 256 kbit/s is soon full again. So the writer has this many times the patience then. */
-    DRAIN_MS = 20000,
-    SLOW_RATE = 32000,
+    /* While the line drains, or if it is very narrow, the writer has this many times the patience.
+     */
     SLOW_FACTOR = 4,
     SOUGHT_MS = 15000,
-    /* A request to pass events on holds for so long. The writer repeats it much sooner. */
-    LEASE_MS = 30000,
     /* We want to know a forwarder, a monitor and a spare one. */
     KNOWN_WANTED = 3,
-    /* A peer that leaves so many questions in a row unanswered may be too old, or our line is down.
-     * A writer asks it again after the pause. */
-    OFFERS_MAX = 4,
-    OFFERS_PAUSE_MS = 30000,
     SEEK_PAUSE_MS = 200,
-    TELLING_PAUSE_MS = 10000, /* Between two answers that a peer has not asked for. */
-    /* What a peer has said of its line, and a failure as forwarder, count for so long. */
-    REMEMBERED_MS = 600000,
+    REMEMBERED_MS = 600000, /* A failure as forwarder counts for so long. */
     /* After so many failures in a row, the writer pushes directly for a pause that doubles. */
     FAILURES_MAX = 2,
     PAUSE_FIRST_MS = 10000,
     PAUSE_DOUBLINGS = 6,
     PROVEN_TICKS = 10, /* A forwarder that has done well so often ends a row of failures. */
-    /* The monitor begins an exchange with a peer at most this often, at a random time in the
-     * spread.
-     */
-    SWEEP_PAUSE_MS = 2000,
-    SWEEP_SPREAD_MS = 300,
     /* A peer that still asks for the same confirmed event after this time gets it from nobody else.
      */
     WITHHELD_MS = 3000,
@@ -49,56 +32,23 @@ enum {
     BACKLOG_SECONDS = 4,
 };
 
-static enum forward_fitness own_fitness(const struct gossip_node *node)
-{
-    if (!node_keeps_events(node) || node->space.is_read_only || node->has_left)
-        return FITNESS_UNABLE;
-    if ((node->options.flags & GOSSIP_SINGLE_COPY) != 0)
-        return FITNESS_METERED;
-    return uplink_was_narrow(node) ? FITNESS_NARROW : FITNESS_WIDE;
-}
-
-static int say(struct gossip_node *node, uint32_t peer, unsigned step, const uint8_t *author,
+static int ask(struct gossip_node *node, const struct peer *peer, enum forward_step step,
                uint64_t seq)
 {
-    uint8_t message[MESSAGE_SIZE] = {(uint8_t)step, (uint8_t)own_fitness(node)};
+    const uint8_t *author = node->authors.items[node->forwarding.author]->stored.id;
 
-    memcpy(message + 2, author, GOSSIP_ID_SIZE);
-    put_fixed(message + 2 + GOSSIP_ID_SIZE, seq, 8);
-    return node_send(node, peer, MESSAGE_FORWARD, message, sizeof(message));
-}
-
-static int ask(struct gossip_node *node, uint32_t peer, enum forward_step step, uint64_t seq)
-{
-    return say(node, peer, step, node->authors.items[node->forwarding.author]->stored.id, seq);
+    return fitness_send(node, peer, (struct forward_message){step, author, seq});
 }
 
 /* ---- Choosing. ---- */
-
-static bool is_there(const struct peer *peer)
-{
-    return peer->state == GOSSIP_PEER_ALIVE && !peer->has_left;
-}
-
-static enum forward_fitness fitness_of(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct forward_peer *forward = &peer->spread.forward;
-
-    /* On a line that is paid by the byte we do not ask again, unless the peer could not help. */
-    if ((node->options.flags & GOSSIP_SINGLE_COPY) != 0 && forward->fitness != FITNESS_UNABLE)
-        return forward->fitness;
-    return forward->fitness == FITNESS_WIDE || node->now_ms - forward->said_ms < REMEMBERED_MS
-               ? forward->fitness
-               : FITNESS_UNKNOWN;
-}
 
 static bool may_forward(const struct gossip_node *node, const struct peer *peer)
 {
     enum forward_fitness fitness = fitness_of(node, peer);
 
     if ((node->options.flags & GOSSIP_SINGLE_COPY) == 0)
-        return is_there(peer) && fitness == FITNESS_WIDE;
-    return is_there(peer) && fitness != FITNESS_UNKNOWN && fitness != FITNESS_UNABLE;
+        return peer_is_there(peer) && fitness == FITNESS_WIDE;
+    return peer_is_there(peer) && fitness != FITNESS_UNKNOWN && fitness != FITNESS_UNABLE;
 }
 
 static bool hears_most(const struct gossip_node *node, const struct peer *forwarder)
@@ -109,7 +59,7 @@ static bool hears_most(const struct gossip_node *node, const struct peer *forwar
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer != forwarder && is_there(peer)) {
+        if (peer != forwarder && peer_is_there(peer)) {
             others++;
             heard += !presence_are_apart(forwarder, peer);
         }
@@ -119,7 +69,7 @@ static bool hears_most(const struct gossip_node *node, const struct peer *forwar
 
 static uint64_t failed_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    uint64_t ms = peer->spread.forward.failed_ms;
+    uint64_t ms = peer->forward.failed_ms;
 
     return node->now_ms - ms < REMEMBERED_MS ? ms : 0;
 }
@@ -146,51 +96,29 @@ static bool suits_as_monitor(const struct gossip_node *node, const struct peer *
            fitness_of(node, peer) != FITNESS_UNABLE;
 }
 
-static bool is_asked(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct forward_peer *forward = &peer->spread.forward;
-
-    return forward->offers > 0 && node->now_ms - forward->said_ms < peer_patience(peer);
-}
-
-static bool is_writing(const struct gossip_node *node)
-{
-    return node->now_ms - node->uplink.written_ms < TICK_MS;
-}
-
-/* A node that does not write asks each peer only until it has answered once, and only a few times.
- * A writer tries as often again after each pause, since a full line loses many questions. */
 static bool is_worth_asking(const struct gossip_node *node, const struct peer *peer)
 {
-    const struct forward_peer *forward = &peer->spread.forward;
-    bool is_first = forward->fitness == FITNESS_UNKNOWN &&
-                    (forward->offers == 0 || forward->offers % OFFERS_MAX != 0);
-
-    if (fitness_of(node, peer) != FITNESS_UNKNOWN || is_asked(node, peer) ||
-        !peer_can(peer, CAN_FORWARD))
-        return false;
-    if (!is_first && (!is_writing(node) || node->now_ms - forward->said_ms < OFFERS_PAUSE_MS))
-        return false;
-    return hears_most(node, peer);
+    return fitness_is_worth_asking(node, peer) && hears_most(node, peer);
 }
 
 static bool may_answer(const struct gossip_node *node, const struct peer *peer)
 {
-    return is_asked(node, peer) || is_worth_asking(node, peer);
+    return fitness_is_asked(node, peer) || is_worth_asking(node, peer);
 }
 
-static uint32_t find_best(const struct gossip_node *node,
-                          bool (*suits)(const struct gossip_node *node, const struct peer *peer))
+static struct peer *find_best(const struct gossip_node *node,
+                              bool (*suits)(const struct gossip_node *node,
+                                            const struct peer *peer))
 {
-    const struct peer *best = NULL;
+    struct peer *best = NULL;
 
     for (size_t i = 0; i < node->peers.met_count; i++) {
-        const struct peer *peer = node->peers.items[node->peers.met[i]];
+        struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (is_there(peer) && is_better(node, peer, best) && suits(node, peer))
+        if (peer_is_there(peer) && is_better(node, peer, best) && suits(node, peer))
             best = peer;
     }
-    return best == NULL ? NO_PEER : best->number;
+    return best;
 }
 
 /* Asks the nearest peers how well they could forward, until enough good ones are known. */
@@ -203,20 +131,15 @@ static int seek(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        known += is_there(peer) && failed_ms(node, peer) == 0 &&
-                 (peer->spread.forward.fitness == FITNESS_WIDE || is_asked(node, peer));
+        known += peer_is_there(peer) && failed_ms(node, peer) == 0 &&
+                 (peer->fitness.level == FITNESS_WIDE || fitness_is_asked(node, peer));
     }
     for (; known < KNOWN_WANTED && error >= 0; known++) {
-        uint32_t number = find_best(node, is_worth_asking);
-        struct forward_peer *forward;
+        struct peer *peer = find_best(node, is_worth_asking);
 
-        if (number == NO_PEER)
+        if (peer == NULL)
             break;
-        forward = &node->peers.items[number]->spread.forward;
-        forward->fitness = FITNESS_UNKNOWN;
-        forward->offers++;
-        forward->said_ms = node->now_ms;
-        error = say(node, number, FORWARD_OFFER, (uint8_t[GOSSIP_ID_SIZE]){0}, 0);
+        error = fitness_ask(node, peer);
     }
     return error;
 }
@@ -231,11 +154,10 @@ static void expect_all(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
 
-    forwarding->owed =
-        (struct forward_debt){.seq = forwarding->handed,
-                              .bytes = forwarding->handed_bytes,
-                              .acked = acked_by(node->peers.items[forwarding->forwarder]),
-                              .since_ms = node->now_ms};
+    forwarding->owed = (struct forward_debt){.seq = forwarding->handed,
+                                             .bytes = forwarding->handed_bytes,
+                                             .acked = acked_by(forwarding->forwarder),
+                                             .since_ms = node->now_ms};
     forwarding->handed_bytes = 0;
 }
 
@@ -246,9 +168,10 @@ static bool choose(struct gossip_node *node)
     if (node->now_ms < forwarding->pause_ms)
         return false;
     forwarding->forwarder = find_best(node, suits_as_forwarder);
+    forwarding->state = forwarding->forwarder != NULL ? FORWARDING_IDLE : FORWARDING_DIRECT;
     forwarding->monitor = find_best(node, suits_as_monitor);
-    if (forwarding->monitor == NO_PEER) {
-        forwarding->forwarder = NO_PEER;
+    if (forwarding->monitor == NULL) {
+        forwarding->state = FORWARDING_DIRECT;
         forwarding->pause_ms = node->now_ms + SEEK_PAUSE_MS;
         return false;
     }
@@ -264,8 +187,14 @@ static void dismiss(struct gossip_node *node)
     struct forwarding *forwarding = &node->forwarding;
 
     forwarding->dismissed = forwarding->forwarder;
-    forwarding->forwarder = forwarding->monitor = NO_PEER;
-    forwarding->tick_ms = UINT64_MAX;
+    forwarding->state = FORWARDING_DIRECT;
+}
+
+/* Events are under way from now on. */
+static void watch_now(struct forwarding *forwarding, uint64_t now_ms)
+{
+    forwarding->state = FORWARDING_WATCHED;
+    forwarding->tick_ms = now_ms;
 }
 
 /* The events that were under way may have reached nobody. Exchanges show that to the next
@@ -276,31 +205,24 @@ static void hand_on(struct gossip_node *node)
 
     if (forwarding->confirmed == forwarding->handed)
         return;
-    if (forwarding->forwarder != NO_PEER)
-        forwarding->tick_ms = node->now_ms;
+    if (forwarding->state != FORWARDING_DIRECT)
+        watch_now(forwarding, node->now_ms);
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (is_there(peer) && !forward_covers(node, peer))
+        if (peer_is_there(peer) && !forward_covers(node, peer))
             peer_want_exchange(&node->peers, peer);
     }
 }
 
-static bool is_very_slow(const struct gossip_node *node)
-{
-    return node->uplink.is_narrow && node->uplink.capacity < SLOW_RATE;
-}
-
 static unsigned patience_factor(const struct gossip_node *node)
 {
-    bool drains = node->uplink.is_narrow && node->now_ms - node->uplink.found_ms < DRAIN_MS;
-
-    return drains || is_very_slow(node) ? SLOW_FACTOR : 1;
+    return uplink_is_draining(node) || uplink_is_very_narrow(node) ? SLOW_FACTOR : 1;
 }
 
 static uint64_t failures_allowed(const struct gossip_node *node)
 {
-    return (uint64_t)FAILURES_MAX * (is_very_slow(node) ? SLOW_FACTOR : 1);
+    return (uint64_t)FAILURES_MAX * (uplink_is_very_narrow(node) ? SLOW_FACTOR : 1);
 }
 
 /* A writer with GOSSIP_SINGLE_COPY always uses a forwarder, and each new one fetches the run from
@@ -320,11 +242,11 @@ static unsigned strikes_allowed(const struct gossip_node *node)
 static void replace(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
-    struct peer *peer = node->peers.items[forwarding->forwarder];
+    struct peer *peer = forwarding->forwarder;
     uint64_t failures = ++forwarding->failures;
     uint64_t allowed = failures_allowed(node);
 
-    peer->spread.forward.failed_ms = node->now_ms;
+    peer->forward.failed_ms = node->now_ms;
     if (failures >= allowed && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
         forwarding->pause_ms =
             node->now_ms + (PAUSE_FIRST_MS << least(failures - allowed, PAUSE_DOUBLINGS));
@@ -334,17 +256,11 @@ static void replace(struct gossip_node *node)
     hand_on(node);
 }
 
-void forward_start(struct gossip_node *node)
-{
-    node->forwarding = (struct forwarding){
-        .forwarder = NO_PEER, .monitor = NO_PEER, .dismissed = NO_PEER, .tick_ms = UINT64_MAX};
-}
-
-uint32_t forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes)
+bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes)
 {
     struct forwarding *forwarding = &node->forwarding;
 
-    if (forwarding->forwarder != NO_PEER &&
+    if (forwarding->state != FORWARDING_DIRECT &&
         (author != forwarding->author || !uplink_is_dear(node))) {
         bool is_old_epoch = author != forwarding->author;
 
@@ -353,31 +269,30 @@ uint32_t forward_take(struct gossip_node *node, uint32_t author, uint64_t first,
         if (is_old_epoch)
             hand_on(node);
     }
-    if (forwarding->forwarder != NO_PEER &&
-        !may_forward(node, node->peers.items[forwarding->forwarder]))
+    if (forwarding->state != FORWARDING_DIRECT && !may_forward(node, forwarding->forwarder))
         replace(node);
-    if (forwarding->forwarder == NO_PEER) {
+    if (forwarding->state == FORWARDING_DIRECT) {
         forwarding->author = author;
         forwarding->handed = forwarding->confirmed = first - 1;
         forwarding->handed_bytes =
-            node->uplink.is_narrow ? BACKLOG_SECONDS * node->uplink.capacity : 0;
+            uplink_is_narrow(node) ? BACKLOG_SECONDS * uplink_capacity(node) : 0;
         forwarding->is_released = false;
         if (!uplink_is_dear(node) || !choose(node))
-            return NO_PEER;
+            return false;
     }
     forwarding->handed = node->authors.items[author]->stored.have;
     forwarding->handed_bytes += bytes;
-    if (forwarding->tick_ms == UINT64_MAX)
-        forwarding->tick_ms = node->now_ms;
-    return forwarding->forwarder;
+    if (forwarding->state == FORWARDING_IDLE)
+        watch_now(forwarding, node->now_ms);
+    return true;
 }
 
 bool forward_is_sought(const struct gossip_node *node)
 {
-    if (!is_very_slow(node) || node->forwarding.forwarder != NO_PEER ||
-        node->now_ms - node->uplink.found_ms >= SOUGHT_MS)
+    if (!uplink_is_very_narrow(node) || node->forwarding.state != FORWARDING_DIRECT ||
+        uplink_narrow_ms(node) >= SOUGHT_MS)
         return false;
-    return !node->receipts.is_hurried && find_best(node, may_answer) != NO_PEER;
+    return !node->receipts.is_hurried && find_best(node, may_answer) != NULL;
 }
 
 bool forward_take_change(struct gossip_node *node)
@@ -385,23 +300,22 @@ bool forward_take_change(struct gossip_node *node)
     bool is_fresh = node->forwarding.is_fresh;
 
     node->forwarding.is_fresh = false;
-    return is_fresh && node->forwarding.forwarder != NO_PEER;
+    return is_fresh && node->forwarding.state != FORWARDING_DIRECT;
 }
 
 bool forward_covers(const struct gossip_node *node, const struct peer *peer)
 {
-    uint32_t forwarder = node->forwarding.forwarder;
+    const struct peer *forwarder = node_forwarder(node);
 
-    return forwarder != NO_PEER && forwarder != peer->number &&
-           !presence_are_apart(node->peers.items[forwarder], peer);
+    return forwarder != NULL && forwarder != peer && !presence_are_apart(forwarder, peer);
 }
 
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author, uint64_t first)
 {
     const struct forwarding *forwarding = &node->forwarding;
-    struct forward_peer *forward = &peer->spread.forward;
+    struct forward_peer *forward = &peer->forward;
 
-    if (author != forwarding->author || forwarding->tick_ms == UINT64_MAX ||
+    if (author != forwarding->author || forwarding->state != FORWARDING_WATCHED ||
         forwarding->is_released || !forward_covers(node, peer))
         return false;
     if (first > forwarding->confirmed)
@@ -417,7 +331,7 @@ uint64_t forward_stop(struct gossip_node *node)
 {
     const struct forwarding *forwarding = &node->forwarding;
 
-    if (forwarding->forwarder == NO_PEER || forwarding->confirmed == forwarding->handed)
+    if (forwarding->state == FORWARDING_DIRECT || forwarding->confirmed == forwarding->handed)
         return 0;
     dismiss(node);
     return forwarding->confirmed + 1;
@@ -430,9 +344,8 @@ static bool is_excused(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
     const struct forward_debt *owed = &forwarding->owed;
-    const struct flow *flow = node->peers.items[forwarding->forwarder]->flow;
-    /* If the line was never full, only an earlier forwarder can show what it carries. */
-    uint64_t line_rate = node->uplink.is_narrow ? node->uplink.capacity : forwarding->line_rate;
+    const struct flow *flow = forwarding->forwarder->flow;
+    uint64_t line_rate = uplink_limit(node);
     uint64_t bytes;
     uint64_t rate;
 
@@ -456,7 +369,7 @@ static void hear_forwarder(struct gossip_node *node, uint64_t have)
         watch->forwarder_strikes++;
     /* A lost push is not repeated. An exchange shows the forwarder what to pull. */
     if (watch->forwarder_strikes > 0)
-        peer_want_exchange(&node->peers, node->peers.items[node->forwarding.forwarder]);
+        peer_want_exchange(&node->peers, node->forwarding.forwarder);
 }
 
 static void hear_monitor(struct gossip_node *node, uint64_t have)
@@ -476,15 +389,14 @@ static void hear_monitor(struct gossip_node *node, uint64_t have)
     if (++watch->good_ticks >= PROVEN_TICKS)
         forwarding->failures = 0;
     if (forwarding->confirmed == forwarding->handed)
-        forwarding->tick_ms = UINT64_MAX;
+        forwarding->state = FORWARDING_IDLE;
 }
 
 /* The round trip of our line. It is the shorter of two, so that the forwarder cannot win time by
  * answering slowly. */
 static uint64_t near_ms(const struct gossip_node *node)
 {
-    return least(node->peers.items[node->forwarding.forwarder]->near_ms,
-                 node->peers.items[node->forwarding.monitor]->near_ms);
+    return least(node->forwarding.forwarder->near_ms, node->forwarding.monitor->near_ms);
 }
 
 /* Replaces the forwarder or the monitor if they have failed. */
@@ -492,23 +404,22 @@ static void judge(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
     struct forward_watch *watch = &forwarding->watch;
-    struct peer *monitor = node->peers.items[forwarding->monitor];
+    struct peer *monitor = forwarding->monitor;
     unsigned strikes_max = strikes_allowed(node);
 
     /* If the monitor lacks events, we cannot tell which of the two is at fault. */
     if (watch->monitor_strikes >= strikes_max || watch->monitor_misses >= strikes_max)
-        monitor->spread.forward.failed_ms = node->now_ms;
-    if (watch->monitor_misses >= strikes_max || !is_there(monitor) ||
+        monitor->forward.failed_ms = node->now_ms;
+    if (watch->monitor_misses >= strikes_max || !peer_is_there(monitor) ||
         !suits_as_monitor(node, monitor)) {
         forwarding->monitor = find_best(node, suits_as_monitor);
         watch->monitor_misses = 0;
         watch->monitor_strikes++;
     }
     if (watch->forwarder_strikes < strikes_max && watch->monitor_strikes < strikes_max &&
-        forwarding->monitor != NO_PEER &&
-        may_forward(node, node->peers.items[forwarding->forwarder]))
+        forwarding->monitor != NULL && may_forward(node, forwarding->forwarder))
         return;
-    forwarding->line_rate = watch->rate;
+    uplink_note_carried(node, watch->rate);
     replace(node);
 }
 
@@ -522,7 +433,7 @@ static int tick(struct gossip_node *node)
     watch->monitor_misses += watch->awaits_monitor;
     watch->awaits_forwarder = watch->awaits_monitor = false;
     judge(node);
-    if (forwarding->forwarder == NO_PEER || forwarding->tick_ms == UINT64_MAX)
+    if (forwarding->state != FORWARDING_WATCHED)
         return GOSSIP_OK;
     forwarding->tick_ms = node->now_ms + TICK_MS + 2 * near_ms(node);
     if (watch->reached > forwarding->confirmed) {
@@ -542,26 +453,26 @@ static int tick(struct gossip_node *node)
 int forward_time(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
-    uint32_t dismissed;
+    const struct peer *dismissed;
     int error = GOSSIP_OK;
 
-    if (forwarding->tick_ms <= node->now_ms)
+    if (forward_deadline(node) <= node->now_ms)
         error = tick(node);
     dismissed = forwarding->dismissed;
-    forwarding->dismissed = NO_PEER;
-    if (error >= 0 && dismissed != NO_PEER && dismissed != forwarding->forwarder &&
-        is_there(node->peers.items[dismissed]))
+    forwarding->dismissed = NULL;
+    if (error >= 0 && dismissed != NULL && dismissed != node_forwarder(node) &&
+        peer_is_there(dismissed))
         error = ask(node, dismissed, FORWARD_OFFER, 0);
     /* With the option we ask before the first write. Else only a node that writes asks. */
     if (error >= 0 && node->now_ms >= forwarding->seek_ms && uplink_is_dear(node) &&
-        (!node->uplink.is_narrow || is_writing(node)))
+        (!uplink_is_narrow(node) || uplink_has_events(node)))
         error = seek(node);
     return error;
 }
 
 uint64_t forward_deadline(const struct gossip_node *node)
 {
-    return node->forwarding.tick_ms;
+    return node->forwarding.state == FORWARDING_WATCHED ? node->forwarding.tick_ms : UINT64_MAX;
 }
 
 void forward_check(const struct gossip_node *node, const struct sample *sample)
@@ -569,133 +480,36 @@ void forward_check(const struct gossip_node *node, const struct sample *sample)
     const struct forwarding *forwarding = &node->forwarding;
 
     (void)sample;
-    assert((forwarding->forwarder == NO_PEER) == (forwarding->monitor == NO_PEER));
     assert(forwarding->confirmed <= forwarding->handed);
-    if (forwarding->forwarder == NO_PEER)
-        assert(forwarding->tick_ms == UINT64_MAX);
-    else
-        assert(forwarding->confirmed == forwarding->handed || forwarding->tick_ms != UINT64_MAX);
+    if (forwarding->state != FORWARDING_DIRECT)
+        assert(forwarding->monitor != NULL && forwarding->monitor != forwarding->forwarder);
+    if (forwarding->state == FORWARDING_IDLE)
+        assert(forwarding->confirmed == forwarding->handed);
 }
 
-/* ---- As forwarder and monitor. ---- */
-
-bool forward_is_asked(const struct gossip_node *node, const struct peer *writer, uint32_t author)
-{
-    return writer->spread.forward.until_ms > node->now_ms &&
-           memcmp(writer->certificate.key, node->authors.items[author]->stored.key,
-                  GOSSIP_KEY_SIZE) == 0;
-}
-
-int forward_tell_fitness(struct gossip_node *node, struct peer *peer)
-{
-    struct forward_peer *forward = &peer->spread.forward;
-
-    if (!peer_can(peer, CAN_FORWARD) || node->now_ms - forward->told_ms < TELLING_PAUSE_MS)
-        return GOSSIP_OK;
-    forward->told_ms = node->now_ms;
-    return say(node, peer->number, FORWARD_ANSWER + FORWARD_OFFER, (uint8_t[GOSSIP_ID_SIZE]){0}, 0);
-}
-
-bool forward_has_said_narrow(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct forward_peer *forward = &peer->spread.forward;
-
-    return forward->fitness > FITNESS_WIDE && node->now_ms - forward->said_ms < REMEMBERED_MS;
-}
-
-bool forward_take_request(struct gossip_node *node, uint32_t *ret_author, uint64_t *ret_first)
-{
-    struct forwarding *forwarding = &node->forwarding;
-
-    *ret_author = forwarding->request.author;
-    *ret_first = forwarding->request.seq;
-    forwarding->request.seq = 0;
-    return *ret_first != 0;
-}
-
-/* The request may come after the first events, or the writer may have changed its forwarder. */
-static void begin_passing(struct gossip_node *node, struct peer *writer, uint32_t author,
-                          uint64_t first)
-{
-    struct forward_peer *forward = &writer->spread.forward;
-    bool is_new = forward->until_ms <= node->now_ms;
-    struct author *asked;
-
-    forward->until_ms = node->now_ms + LEASE_MS;
-    if (!is_new || author == NO_AUTHOR)
-        return;
-    /* A writer must not make us push the same events again and again. */
-    asked = node->authors.items[author];
-    first = most(first, most(asked->requested, asked->stored.floor) + 1);
-    asked->requested = asked->stored.have;
-    if (first <= asked->saved)
-        node->forwarding.request = (struct gossip_dot){author, first};
-}
-
-static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t author,
-                  uint64_t seq)
-{
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        if (!is_there(peer) || peer == writer || peer->check_ms != 0 ||
-            gossip_vclock_get(&peer->holdings.clock, author) >= seq)
-            continue;
-        peer->check_ms = most(node->now_ms, peer->asked_ms + SWEEP_PAUSE_MS) +
-                         random_below(&node->random, SWEEP_SPREAD_MS);
-        peer_stir(&node->peers, peer);
-    }
-}
-
-static int answer(struct gossip_node *node, struct peer *writer, enum forward_step step,
-                  const uint8_t *id, uint64_t seq)
-{
-    uint32_t author = authors_find(&node->authors, id);
-    uint64_t have = 0;
-
-    if (author != NO_AUTHOR && memcmp(node->authors.items[author]->stored.key,
-                                      writer->certificate.key, GOSSIP_KEY_SIZE) != 0)
-        author = NO_AUTHOR; /* A peer can ask only for its own events. */
-    if (author != NO_AUTHOR)
-        have = author_have(node->authors.items[author]);
-    if (step == FORWARD_PASS && own_fitness(node) != FITNESS_UNABLE)
-        begin_passing(node, writer, author, seq);
-    else
-        writer->spread.forward.until_ms = 0;
-    if (step == FORWARD_CHECK && have > 0)
-        sweep(node, writer, author, least(have, seq));
-    return say(node, writer->number, step + FORWARD_ANSWER, id, have);
-}
-
-enum gossip_verdict forward_receive(struct gossip_node *node, uint32_t number,
-                                    struct reader message, int *ret_error)
+enum gossip_verdict forward_receive(struct gossip_node *node, uint32_t number, struct reader bytes,
+                                    int *ret_error)
 {
     struct forwarding *forwarding = &node->forwarding;
     struct peer *peer = node->peers.items[number];
-    uint64_t step = read_fixed(&message, 1);
-    uint64_t fitness = read_fixed(&message, 1);
-    const uint8_t *id = read_bytes(&message, GOSSIP_ID_SIZE);
-    uint64_t seq = read_fixed(&message, 8);
+    struct forward_message message;
 
-    if (message.failed || step > FORWARD_ANSWER + FORWARD_CHECK || fitness < FITNESS_WIDE ||
-        fitness > FITNESS_UNABLE)
+    if (!fitness_read(node, peer, bytes, &message))
         return GOSSIP_DATAGRAM_MALFORMED;
-    peer->spread.forward.fitness = (enum forward_fitness)fitness;
-    peer->spread.forward.said_ms = node->now_ms;
-    peer->spread.forward.offers = 0;
-    if (step < FORWARD_ANSWER) {
-        *ret_error = answer(node, peer, (enum forward_step)step, id, seq);
+    if (message.step < FORWARD_ANSWER) {
+        *ret_error = forwarder_answer(node, peer, message);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
-    if (forwarding->forwarder == NO_PEER ||
-        memcmp(id, node->authors.items[forwarding->author]->stored.id, GOSSIP_ID_SIZE) != 0)
+    if (forwarding->state == FORWARDING_DIRECT ||
+        memcmp(message.author, node->authors.items[forwarding->author]->stored.id,
+               GOSSIP_ID_SIZE) != 0)
         return GOSSIP_DATAGRAM_ACCEPTED;
-    if (step == FORWARD_ANSWER + FORWARD_PASS && number == forwarding->forwarder &&
+    if (message.step == FORWARD_ANSWER + FORWARD_PASS && peer == forwarding->forwarder &&
         forwarding->watch.awaits_forwarder)
-        hear_forwarder(node, seq);
-    else if (step == FORWARD_ANSWER + FORWARD_CHECK && number == forwarding->monitor &&
+        hear_forwarder(node, message.seq);
+    else if (message.step == FORWARD_ANSWER + FORWARD_CHECK && peer == forwarding->monitor &&
              forwarding->watch.awaits_monitor)
-        hear_monitor(node, seq);
+        hear_monitor(node, message.seq);
     judge(node);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

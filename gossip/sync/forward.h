@@ -30,22 +30,12 @@
 #include "gossip/base/bytes.h"
 #include "gossip/state/state.h"
 
-/* What a message asks or says. docs/reference/protocol.md has its bytes. */
-enum forward_step {
-    FORWARD_OFFER,  /* How well could you forward? Stop, if you do. */
-    FORWARD_PASS,   /* Pass my events on, from this one. */
-    FORWARD_CHECK,  /* See to it that all nodes have my events up to this one. */
-    FORWARD_ANSWER, /* Added to each of the three. */
-};
-
-void forward_start(struct gossip_node *node);
-
 enum gossip_verdict forward_receive(struct gossip_node *node, uint32_t peer, struct reader message,
                                     int *ret_error);
 
-/* Call this before a push of own events from first on, which have this size. Returns the forwarder,
- * NO_PEER for a direct push. */
-uint32_t forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes);
+/* Call this before a push of own events from first on, which have this size. Returns whether they
+ * go to the forwarder. */
+bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes);
 
 /* Whether we rely on the forwarder to bring our events to this peer. */
 bool forward_covers(const struct gossip_node *node, const struct peer *peer);
@@ -60,20 +50,6 @@ bool forward_take_change(struct gossip_node *node);
 /* Peer asks for an author's events from first on. Returns whether it must get them elsewhere. */
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author,
                        uint64_t first);
-
-/* Whether writer has asked us to pass this author's events on. */
-bool forward_is_asked(const struct gossip_node *node, const struct peer *writer, uint32_t author);
-
-/* Tells a peer from which we hold events back that our line is dear. Otherwise it would soon take
- * our events for an empty promise, and call itself ready without them. NOMEM. */
-int forward_tell_fitness(struct gossip_node *node, struct peer *peer);
-
-/* Whether peer has lately said that it cannot send much. */
-bool forward_has_said_narrow(const struct gossip_node *node, const struct peer *peer);
-
-/* Takes a request to pass on events that we had before it came: those of *ret_author from
- * *ret_first on. Returns false if there is none. */
-bool forward_take_request(struct gossip_node *node, uint32_t *ret_author, uint64_t *ret_first);
 
 /* The node stops, and can watch no longer. Returns the first own event that may not have reached
  * all peers, or 0. */

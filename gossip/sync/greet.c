@@ -23,8 +23,8 @@
 #include "gossip/sync/authentication.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
+#include "gossip/sync/neighbours.h"
 #include "gossip/sync/records_first.h"
-#include "gossip/sync/spread.h"
 #include "gossip/sync/uplink.h"
 
 enum {
@@ -213,11 +213,11 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (peer->end != NULL)
         return GOSSIP_OK; /* The peer is out. Now that its address is proven, it can be told so. */
     if (absence_is_over_limit(node, peer))
-        spread_pass_on_return(node, peer->certificate.node);
+        neighbours_pass_on_return(node, peer->certificate.node);
     liveness_note_met(node, peer);
     peer_note_heard(peer, node->now_ms);
     if (peer->state != GOSSIP_PEER_ALIVE) {
-        spread_note_alive(node);
+        neighbours_note_alive(node);
         peer_note_alive(&node->peers, peer);
     }
     peer_stir(&node->peers, peer);

@@ -13,6 +13,10 @@ struct need {
 };
 enum { NEEDS_MAX = 64, NEEDED_RECORDS_MAX = 24 };
 
+/* How long a gap may stay before we ask for it. Datagrams overtake one another, so the missing
+ * part is often on its way. */
+enum { GAP_PATIENCE_MS = 40 };
+
 /* In a pull, a record id whose bytes from this one on are zero asks for the records from there on.
  * Versions before 0.3.0 find no such record. */
 enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
@@ -22,20 +26,20 @@ enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
 int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs, size_t count,
                const uint8_t *records, size_t record_count);
 
-/* Counts a part of the answer to a pull. verdict is what became of the part. NOMEM. */
+/* Counts a part of the answer to a pull. verdict is what became of the part. Returns 1 if the
+ * answer is whole now and has brought what was missing, else 0. NOMEM. */
 int pull_note_part(struct gossip_node *node, uint32_t peer, const struct wire_part *part,
                    enum gossip_verdict verdict);
 
 /* Call this when something has come that events must wait for: records, or a floor's authors. */
 void pull_note_progress(struct gossip_node *node);
 
-void pull_plan_repair(struct gossip_node *node);
 /* Whether the next pull from peer may ask for a long range of records. If so, no other may for a
  * while. */
 bool pull_claim_long_range(struct gossip_node *node, const struct peer *peer);
 
+/* The deadlines of pulls are those of their peers. */
 int pull_time(struct gossip_node *node);
-uint64_t pull_deadline(const struct gossip_node *node);
 void pull_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

@@ -10,7 +10,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/catch_up.h"
-#include "gossip/sync/forward.h"
+#include "gossip/sync/fitness.h"
 
 enum { EARLY_MS = 3000, PATIENCE_MS = 60000 };
 
@@ -163,7 +163,7 @@ static bool may_be_unlucky(const struct gossip_node *node, const struct peer *pe
 {
     bool is_lossy = peer->answers + peer_has_open_exchange(peer) < peer->exchanges;
 
-    return (is_lossy || forward_has_said_narrow(node, peer)) &&
+    return (is_lossy || fitness_is_narrow(node, peer)) &&
            node->now_ms - peer->holdings.ours.moved_ms < 5 * (uint64_t)PATIENCE_MS;
 }
 

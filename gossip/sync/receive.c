@@ -12,7 +12,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/forks.h"
-#include "gossip/sync/pull.h"
+#include "gossip/sync/repair.h"
 
 /* Result of judging a run. */
 enum run_outcome {
@@ -333,7 +333,7 @@ static int take_run(struct gossip_node *node, struct run *run, enum gossip_verdi
         case RUN_EARLY:
         case RUN_STRANGER:
         case RUN_UNPROVEN:
-            pull_plan_repair(node);
+            repair_plan(node);
             return GOSSIP_OK;
         case RUN_TAKEN:
             runs_remove_until(&node->runs, id, node->authors.items[number]->tail.seq);
@@ -474,7 +474,7 @@ enum gossip_verdict receive_part(struct gossip_node *node, uint32_t peer,
     if (!run_is_whole(run)) {
         if (is_wanted)
             reissue_arrived(node, number, peer, run_part->data.size);
-        pull_plan_repair(node);
+        repair_plan(node);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (is_wanted) {
@@ -486,6 +486,6 @@ enum gossip_verdict receive_part(struct gossip_node *node, uint32_t peer,
     if (*ret_error >= 0)
         *ret_error = trim_held(node);
     if (node->held.count > 0)
-        pull_plan_repair(node);
+        repair_plan(node);
     return verdict;
 }

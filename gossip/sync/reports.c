@@ -12,8 +12,8 @@
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/neighbours.h"
 #include "gossip/sync/receipts.h"
-#include "gossip/sync/spread.h"
 
 enum {
     AUTHORS_MAX = 24,
@@ -779,7 +779,7 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
         if (!is_informant)
             reissue_met(node);
         if (was_absent || (is_first && told->age_ms > 0))
-            spread_pass_on_return(node, neighbour->certificate.node);
+            neighbours_pass_on_return(node, neighbour->certificate.node);
         *reported = (struct reported){heard_ms, fresh_ms, neighbour->number, reported->boot};
     } else if (!is_informant) {
         return GOSSIP_OK;

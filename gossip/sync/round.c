@@ -76,12 +76,12 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
     /* The pause begins when we last heard the peer, or last began an exchange with it. */
     if (peer->number == node->turns.watched)
         due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
-                             most(pause, peer_least_pause(peer)));
+                             most(pause, uplink_least_pause(peer)));
     if (peer->put_off_ms > peer->asked_ms)
         due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
                                peer->put_off_ms + node_periods(node, CROWD_PERIODS)));
     if (!is_fixed && peer_leans(peer) && peer->in_step_number != node->delivery)
-        due = least(due, peer->asked_ms + most(node->options.period_ms, peer_least_pause(peer)));
+        due = least(due, peer->asked_ms + most(node->options.period_ms, uplink_least_pause(peer)));
     return most(due, flow_busy_until(node, peer));
 }
 
@@ -104,7 +104,7 @@ static bool is_candidate(const struct gossip_node *node, const struct peer *peer
     if (lacks_takes_nothing(node, peer) &&
         node->now_ms < peer->asked_ms + node_periods(node, STUCK_PAUSE_PERIODS))
         return false;
-    if (peer_least_pause(peer) > 0 && node->now_ms < node->turns.slow_ms)
+    if (uplink_least_pause(peer) > 0 && node->now_ms < node->turns.slow_ms)
         return false; /* If all peers are slow, our own line is, and one pause is for all. */
     return !presence_leaves_to_gateway(node, peer);
 }
@@ -164,8 +164,8 @@ static int begin_period(struct gossip_node *node)
 
         if (peer == NO_PEER || !uplink_take_routine(node, ROUTINE_EXCHANGES, OPENING_BYTES))
             break;
-        if (peer_least_pause(node->peers.items[peer]) > 0)
-            node->turns.slow_ms = node->now_ms + peer_least_pause(node->peers.items[peer]);
+        if (uplink_least_pause(node->peers.items[peer]) > 0)
+            node->turns.slow_ms = node->now_ms + uplink_least_pause(node->peers.items[peer]);
         error = exchange_begin(node, peer);
         if (error < 0)
             return error;
@@ -202,7 +202,7 @@ static uint64_t find_due(const struct gossip_node *node, const struct peer *peer
     uint64_t turn;
 
     if (peer->pull.open)
-        due = least(peer->pull.deadline_ms, peer->pull.promise_ms);
+        due = least(peer->pull.deadline_ms, peer->promise.until_ms);
     if (peer->state != GOSSIP_PEER_ALIVE)
         return due;
     if (peer->check_ms != 0 && peer->check_ms < due)

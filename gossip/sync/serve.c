@@ -15,10 +15,12 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/fitness.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/slots.h"
+#include "gossip/sync/uplink.h"
 #include "gossip/sync/window.h"
 
 enum {
@@ -400,7 +402,7 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
     if (flows && is_full && !window->more && flow->index < FLOW_PARTS)
         note_rest(flow, window);
     /* An answer that does not flow goes at once, and a run may have a megabyte. */
-    if (node->uplink.is_narrow && !flow_answers(flow, pull->request) &&
+    if (uplink_is_narrow(node) && !flow_answers(flow, pull->request) &&
         window->slice_count > BURST_PARTS) {
         window->slice_count = BURST_PARTS;
         is_full = true;
@@ -587,7 +589,7 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
     if (*ret_error >= 0)
         *ret_error = serve_window(node, peer->flow, &copy);
     if (*ret_error >= 0 && copy.want_count < pull->want_count)
-        *ret_error = forward_tell_fitness(node, peer);
+        *ret_error = fitness_tell(node, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 

@@ -38,7 +38,7 @@ static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
 
     if (flow == NULL || peer->state != GOSSIP_PEER_ALIVE)
         return false;
-    if (peer->number == node->forwarding.forwarder)
+    if (peer == node_forwarder(node))
         return flow->open > 0 || flow->pushes > 0;
     if (flow->slot == SLOT_RESERVED)
         return node->now_ms - flow->slot_ms < START_MS + peer_patience(peer);
@@ -49,7 +49,7 @@ static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
 static bool uses_slot(const struct gossip_node *node, const struct peer *peer)
 {
     return uplink_was_busy(node, least(peer->near_ms, START_MS)) ||
-           (peer->number != node->forwarding.forwarder &&
+           (peer != node_forwarder(node) &&
             node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
 }
 
@@ -57,7 +57,7 @@ static bool uses_slot(const struct gossip_node *node, const struct peer *peer)
  * slot have under way. */
 static bool has_room(const struct gossip_node *node, const struct peer *peer, uint64_t *ret_bytes)
 {
-    uint64_t room = node->uplink.capacity * (peer->near_ms + QUEUE_MS) / SECOND_MS;
+    uint64_t room = uplink_capacity(node) * (peer->near_ms + QUEUE_MS) / SECOND_MS;
     uint64_t windows = 0;
     bool is_heard = false;
 
@@ -73,7 +73,7 @@ static bool has_room(const struct gossip_node *node, const struct peer *peer, ui
         windows += uses_slot(node, other) ? WINDOW_LEAST : WINDOW_LEAST / 2;
         is_heard = is_heard || (uses_slot(node, other) && !presence_are_apart(other, peer));
     }
-    return peer->number == node->forwarding.forwarder || (!is_heard && windows <= room);
+    return peer == node_forwarder(node) || (!is_heard && windows <= room);
 }
 
 static bool asks_again(const struct slot_wait *wait, const struct wire_pull *pull)
@@ -91,9 +91,8 @@ static bool is_overdue(struct gossip_node *node, struct peer *peer, const struct
                        uint64_t bytes)
 {
     struct slot_wait *wait = &peer->flow->wait;
-    const struct uplink *uplink = &node->uplink;
-    uint64_t due_ms =
-        node->now_ms + SPREAD_MS + 2 * bytes * SECOND_MS / most(uplink->capacity + 1, SLOWEST_RATE);
+    uint64_t due_ms = node->now_ms + SPREAD_MS +
+                      2 * bytes * SECOND_MS / most(uplink_capacity(node) + 1, SLOWEST_RATE);
 
     if (!asks_again(wait, pull)) {
         /* By chance, so that progress with one author cannot hide the wait for another. */
@@ -106,7 +105,7 @@ static bool is_overdue(struct gossip_node *node, struct peer *peer, const struct
     if (node->slots.takeover_ms == 0)
         node->slots.takeover_ms = due_ms;
     /* The peers with a slot get nothing, and so the capacity is never corrected. */
-    if (node->now_ms - most(uplink->busy_ms, uplink->found_ms) >= IDLE_MS) {
+    if (uplink_idle_ms(node) >= IDLE_MS) {
         wait->due_ms = least(wait->due_ms, node->now_ms + IDLE_MS);
         node->slots.takeover_ms = least(node->slots.takeover_ms, node->now_ms + IDLE_MS);
     }
@@ -119,7 +118,7 @@ static void wind_up(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->flow != NULL && peer->number != node->forwarding.forwarder)
+        if (peer->flow != NULL && peer != node_forwarder(node))
             peer->flow->rest_count = 0;
     }
 }
@@ -142,8 +141,8 @@ bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struc
 
     if (pull->want_count > 0)
         uplink_judge(node);
-    peer->flow->slot = node->uplink.is_narrow ? SLOT_NEEDLESS : SLOT_UNASKED;
-    if (!node->uplink.is_narrow || pull->want_count == 0)
+    peer->flow->slot = uplink_is_narrow(node) ? SLOT_NEEDLESS : SLOT_UNASKED;
+    if (!uplink_is_narrow(node) || pull->want_count == 0)
         return true;
     if (has_room(node, peer, &bytes))
         return grant(node, peer->flow);
@@ -157,7 +156,7 @@ bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struc
 bool slots_keep_answer(struct gossip_node *node, struct peer *peer)
 {
     uplink_judge(node);
-    if (!node->uplink.is_narrow || peer->flow->slot != SLOT_UNASKED)
+    if (!uplink_is_narrow(node) || peer->flow->slot != SLOT_UNASKED)
         return true;
     return has_room(node, peer, &(uint64_t){0}) && grant(node, peer->flow);
 }
@@ -174,7 +173,7 @@ void slots_note_end(const struct gossip_node *node, struct peer *peer)
 
 bool slots_was_served(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->number == node->forwarding.forwarder ||
+    return peer == node_forwarder(node) ||
            (peer->flow != NULL &&
             (peer->flow->slot == SLOT_HELD || peer->flow->slot == SLOT_RESERVED) &&
             (holds_slot(node, peer) ||

@@ -1,6 +1,5 @@
 #include "gossip/sync/spread.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/bytes.h"
@@ -13,17 +12,15 @@
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
+#include "gossip/sync/forwarder.h"
+#include "gossip/sync/neighbours.h"
 #include "gossip/sync/relay.h"
-#include "gossip/sync/reports.h"
 #include "gossip/sync/serve.h"
 #include "gossip/sync/slots.h"
 #include "gossip/sync/uplink.h"
 #include "gossip/sync/window.h"
 
 enum {
-    /* We repeat the message that says whom we hear, so each peer gets four. At 30 % loss all four
-     * are lost once in a hundred times. */
-    REPEATS = 3,
     /* After a push, further own events wait 2 ms for each recently active author, or until
      * GATHER_BYTES have gathered. Each push has one signature, so a receiver checks at most 500 a
      * second, however many nodes write. */
@@ -42,137 +39,20 @@ enum {
     ROOMY_PUSH_MAX = 128 * PART_ROOM,
     /* As PUSH_MAX, for the events of a selective author that go along with ours. */
     CAUSES_MAX = 32 * PART_ROOM,
-    /* Up to this many former members are listed as not heard, for peers that do not yet know that
-     * they are out. If there are more, we list none, since they would crowd out present members. */
-    FORMER_LISTED = GOSSIP_SPREAD_IDS / 4,
     /* After so many periods, exchanges have brought others what we pushed to only a few peers. */
     FETCHED_PERIODS = 5,
 };
-
-/* How many peers a Spread message covers. listed() returns each of them. */
-static size_t listed_count(const struct gossip_node *node)
-{
-    const struct peers *peers = &node->peers;
-
-    return peers->count - peers->current_count > FORMER_LISTED ? peers->current_count
-                                                               : peers->count;
-}
-
-static const struct peer *listed(const struct gossip_node *node, size_t index)
-{
-    const struct peers *peers = &node->peers;
-
-    return peers->items[listed_count(node) == peers->count ? index : peers->current[index]];
-}
-
-/* Whether to send the list of peers that we hear, because it is shorter than the list of those that
- * we miss. At a tie we do so if former members are left out, since the receiver's is_remote() would
- * misjudge the other list. */
-static bool hears_few(const struct gossip_node *node, size_t heard)
-{
-    return 2 * heard < listed_count(node) + (listed_count(node) != node->peers.count);
-}
-
-/* XOR over the ids of the peers that we do not hear: one number for the set. If tell() lists the
- * peers that we hear, a new one of these changes the number too. */
-static uint64_t unheard(const struct gossip_node *node)
-{
-    uint64_t set = 0;
-    size_t heard = 0;
-
-    for (size_t i = 0; i < listed_count(node); i++) {
-        if (listed(node, i)->state != GOSSIP_PEER_ALIVE)
-            set ^= get_fixed(listed(node, i)->certificate.node, 8);
-        else
-            heard++;
-    }
-    return hears_few(node, heard) ? set + heard : set;
-}
-
-/* We push new events to peer, which may not get them from any other node. Plans an exchange that
- * shows whether they have arrived: soon, or at once if the peer was silent for long. */
-static void plan_check(struct gossip_node *node, struct peer *peer)
-{
-    uint64_t due_ms = node->now_ms + peer_patience(peer);
-
-    if (peer->check_ms != 0 || presence_leaves_to_gateway(node, peer))
-        return;
-    if (presence_is_quiet(node, peer))
-        due_ms = node->now_ms;
-    else if (due_ms < peer->in_step_ms + node->options.period_ms)
-        due_ms = peer->in_step_ms + node->options.period_ms +
-                 random_below(&node->random, node->options.period_ms);
-    peer->check_ms = due_ms;
-    peer_stir(&node->peers, peer);
-}
-
-/* A peer has told us whom it hears. A node that it does not hear may be gone: if we have not heard
- * that node lately either, we ask it at once. Or the network is split, and the node has missed new
- * events: if we have delivered any since our last exchange with it, we ask it soon. */
-static void check_missed(struct gossip_node *node, const struct spread_peer *teller)
-{
-    bool has_news = teller->hears_only;
-
-    /* Skip the loop below if the teller misses only nodes that we miss too. After a death, hundreds
-     * of peers send such a message. */
-    for (size_t i = 0; i < teller->id_count && !has_news; i++) {
-        uint32_t number = peers_find_node(&node->peers, teller->ids + i * GOSSIP_ID_SIZE);
-
-        has_news = number != NO_PEER && node->peers.items[number]->state == GOSSIP_PEER_ALIVE;
-    }
-    for (size_t i = 0; i < node->peers.met_count && has_news; i++) {
-        struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        if (peer->state == GOSSIP_PEER_ALIVE &&
-            (peer->in_step_number != node->delivery || presence_is_quiet(node, peer)) &&
-            !presence_peer_hears(teller, peer->certificate.node))
-            plan_check(node, peer);
-    }
-}
-
-/* Whether a peer needs to know whom we hear. It does not if it hears none of the nodes that we do
- * not hear: it passes nothing on to those anyway. So only the first nodes that miss a dead node
- * tell others, and not every node every other. */
-static bool has_use(const struct gossip_node *node, const struct spread_peer *peer)
-{
-    bool hears_all = true;
-
-    for (size_t i = 0; i < listed_count(node); i++) {
-        const struct peer *other = listed(node, i);
-
-        if (other->state == GOSSIP_PEER_ALIVE)
-            continue;
-        hears_all = false;
-        if (presence_peer_hears(peer, other->certificate.node))
-            return true;
-    }
-    return hears_all;
-}
 
 enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, struct reader message,
                                    int *ret_error)
 {
     struct wire_spread spread;
     struct spread_peer *peer = &node->peers.items[number]->spread;
-    const struct wire_bytes *ids;
 
     if (!wire_decode_spread(&node->arena, message.data, message.size, &spread))
         return GOSSIP_DATAGRAM_MALFORMED;
-    ids = spread.hears.data != NULL ? &spread.hears : &spread.misses;
-    /* We ignore a list that arrives after a newer one, since nothing would correct it. */
-    if (ids->data != NULL && node->step.box_counter > peer->counter) {
-        if (peer->ids == NULL && (peer->ids = calloc(GOSSIP_SPREAD_IDS, GOSSIP_ID_SIZE)) == NULL)
-            return no_room(GOSSIP_ERR_NOMEM, ret_error);
-        peer->counter = node->step.box_counter;
-        peer->hears_only = ids == &spread.hears;
-        peer->id_count = ids->size / GOSSIP_ID_SIZE;
-        memcpy(peer->ids, ids->data, ids->size);
-        check_missed(node, peer);
-        reports_soon_of_all(node);
-        pace_explore_next(node, number);
-        if (node->pace.tell_ms == UINT64_MAX && peer->told != unheard(node) && has_use(node, peer))
-            node_hearing_changed(node);
-    }
+    if (neighbours_note(node, number, &spread) < 0)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (spread.prune != NULL) {
         uint32_t author = authors_find(&node->authors, spread.prune);
 
@@ -180,14 +60,6 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
             peer_set_declines_pushes(peer, author, true);
     }
     return GOSSIP_DATAGRAM_ACCEPTED;
-}
-
-static int send(struct gossip_node *node, uint32_t number, const struct wire_spread *spread)
-{
-    uint8_t message[GOSSIP_PLAIN_MAX];
-
-    return node_send(node, number, MESSAGE_SPREAD, message,
-                     wire_encode_spread(spread, message, sizeof(message) - 1));
 }
 
 int spread_prune(struct gossip_node *node, uint32_t number, const struct wire_run_part *part)
@@ -200,135 +72,14 @@ int spread_prune(struct gossip_node *node, uint32_t number, const struct wire_ru
         memcmp(node->authors.items[author]->stored.key, node->peers.items[number]->certificate.key,
                GOSSIP_KEY_SIZE) == 0)
         return GOSSIP_OK;
-    return send(node, number, &(struct wire_spread){.prune = part->author});
-}
-
-/* Collects the ids of the peers that we hear, or of those that we do not hear, as far as they
- * fit. */
-static struct wire_bytes collect(const struct gossip_node *node, bool heard,
-                                 uint8_t ids[GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE])
-{
-    struct wire_bytes list = {ids, 0};
-
-    for (size_t i = 0; i < listed_count(node); i++) {
-        const struct peer *peer = listed(node, i);
-
-        if ((peer->state == GOSSIP_PEER_ALIVE) != heard)
-            continue;
-        if (list.size == GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE)
-            break;
-        memcpy(ids + list.size, peer->certificate.node, GOSSIP_ID_SIZE);
-        list.size += GOSSIP_ID_SIZE;
-    }
-    return list;
-}
-
-/* Tells a peer whom we hear, by the shorter of two lists: the nodes that we hear, or those that we
- * do not. If neither fits, the message leaves out some nodes that we do not hear; these get our
- * events only by exchanges. To leave out nodes that we hear would be worse: all our peers would
- * pass events on to them. */
-static int tell(struct gossip_node *node, uint32_t number)
-{
-    uint8_t ids[GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE];
-    struct wire_spread spread = {0};
-    size_t heard = 0;
-
-    for (size_t i = 0; i < listed_count(node); i++)
-        heard += listed(node, i)->state == GOSSIP_PEER_ALIVE;
-    if (hears_few(node, heard) && heard <= GOSSIP_SPREAD_IDS)
-        spread.hears = collect(node, true, ids);
-    else
-        spread.misses = collect(node, false, ids);
-    return send(node, number, &spread);
-}
-
-int spread_tell_again(struct gossip_node *node, uint32_t number)
-{
-    struct spread_peer *peer = &node->peers.items[number]->spread;
-    bool is_told;
-
-    if (peer->repeat == 0 || node->peers.items[number]->presence.missed > 0)
-        return GOSSIP_OK;
-    is_told = peer->has_news || has_use(node, peer);
-    if (is_told && peer->told != unheard(node)) {
-        /* The list has changed since, so this is the first message that has it. */
-        peer->told = unheard(node);
-        peer->repeat = REPEATS;
-    } else if (--peer->repeat == 0) {
-        peer->has_news = false;
-    }
-    return is_told ? tell(node, number) : GOSSIP_OK;
-}
-
-void spread_note_alive(struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        struct spread_peer *peer = &node->peers.items[node->peers.met[i]]->spread;
-
-        peer->has_news = peer->has_news || peer->told != 0;
-    }
-}
-
-void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOSSIP_ID_SIZE])
-{
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        if (peer->state == GOSSIP_PEER_ALIVE && !presence_peer_hears(&peer->spread, informant) &&
-            memcmp(peer->certificate.node, informant, GOSSIP_ID_SIZE) != 0) {
-            /* This matches no set of peers, so spread_time() sends the message again. */
-            peer->spread.told = UINT64_MAX;
-            peer->spread.has_news = true;
-        }
-    }
-    node_hearing_changed(node);
-}
-
-/* Asks again later, until there are enough relays or all peers have been asked. */
-static int seek_relays(struct gossip_node *node)
-{
-    int result = relay_seek(node);
-
-    if (result > 0)
-        node_hearing_changed(node);
-    return result < 0 ? result : GOSSIP_OK;
-}
-
-int spread_time(struct gossip_node *node)
-{
-    uint64_t set;
-
-    if (!pace_take_telling(node))
-        return GOSSIP_OK;
-    set = unheard(node);
-    for (size_t at = 0; at < node->peers.met_count; at++) {
-        uint32_t i = node->peers.met[at];
-        struct peer *peer = node->peers.items[i];
-        int error;
-
-        if (peer->state != GOSSIP_PEER_ALIVE || peer->spread.told == set ||
-            (peer->spread.told == 0 && !has_use(node, &peer->spread)))
-            continue;
-        /* The peer may be gone. We tell it once it has answered. */
-        if (peer->presence.missed > 0) {
-            node_hearing_changed(node);
-            continue;
-        }
-        peer->spread.told = set;
-        peer->spread.repeat = REPEATS;
-        error = tell(node, i);
-        if (error < 0)
-            return error;
-    }
-    return seek_relays(node);
+    return neighbours_send(node, number, &(struct wire_spread){.prune = part->author});
 }
 
 uint64_t spread_deadline(const struct gossip_node *node)
 {
     const struct spread_gathered *gathered = &node->gathered;
 
-    return gathered->first != 0 && gathered->next_ms < node->pace.tell_ms ? gathered->next_ms
-                                                                          : node->pace.tell_ms;
+    return gathered->first != 0 ? gathered->next_ms : UINT64_MAX;
 }
 
 int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
@@ -376,16 +127,6 @@ static bool passes_on(const struct gossip_node *node, const struct author *autho
     return presence_are_apart(source, peer);
 }
 
-/* Whether peer hears at most half of the other nodes. Then few nodes could bring it an event that
- * is lost on the way from its author. */
-static bool is_remote(const struct gossip_node *node, const struct peer *peer)
-{
-    size_t count = 2 * peer->spread.id_count;
-
-    return peer->spread.hears_only ? count <= node->peers.count - node->peers.out_count
-                                   : count >= node->peers.count + node->peers.out_count;
-}
-
 /* Who gets a push. */
 enum audience {
     TO_THE_APART, /* Those that the source of the events does not reach. */
@@ -400,7 +141,7 @@ static void share_with_forwarder(const struct gossip_node *node, enum relay_part
 {
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
-        bool is_awaited = node->receipts.is_hurried && peer->number == node->forwarding.monitor;
+        bool is_awaited = node->receipts.is_hurried && peer == node->forwarding.monitor;
 
         ret_parts[i] =
             peer->state == GOSSIP_PEER_ALIVE && (is_awaited || !forward_covers(node, peer))
@@ -409,34 +150,32 @@ static void share_with_forwarder(const struct gossip_node *node, enum relay_part
     }
 }
 
-/* Pushes the events of an author from first on, if they have at most so many bytes. */
-static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, size_t limit,
-                       enum audience audience)
-{
-    bool is_own = audience != TO_THE_APART;
-    const struct author *author = node->authors.items[number];
-    enum relay_part *parts;
-    uint32_t *receivers;
-    uint64_t room = is_own && limit == PUSH_MAX ? ROOMY_PUSH_MAX : 0;
-    size_t count = 0;
+/* The peers that get a push. */
+struct receivers {
+    uint32_t *numbers;
+    size_t count;
+    uint64_t room; /* How large a push the links of all can take; 0: only the usual one. */
+};
 
-    if ((node->lasting.without & WITHOUT_PUSH) != 0)
-        return GOSSIP_OK;
-    if (!is_own && author->source >= node->peers.count)
-        return GOSSIP_OK; /* The events come from an archive. */
-    parts = arena_alloc(&node->batch.arena, node->peers.met_count * sizeof(*parts) + 1);
-    receivers = arena_alloc(&node->batch.arena, node->peers.met_count * sizeof(*receivers) + 1);
-    if (parts == NULL || receivers == NULL)
+/* Chooses who gets the events of an author from first on. NOMEM. */
+static int choose_receivers(struct gossip_node *node, const struct author *author, uint64_t first,
+                            enum audience audience, struct receivers *ret_receivers)
+{
+    size_t met = node->peers.met_count;
+    enum relay_part *parts = arena_alloc(&node->batch.arena, met * sizeof(*parts) + 1);
+    struct receivers chosen = {arena_alloc(&node->batch.arena, met * sizeof(uint32_t) + 1),
+                               .room = ROOMY_PUSH_MAX};
+
+    if (parts == NULL || chosen.numbers == NULL)
         return GOSSIP_ERR_NOMEM;
     if (audience == TO_FORWARDER)
         share_with_forwarder(node, parts);
     else
-        relay_share_out(node, is_own ? NO_PEER : author->source,
+        relay_share_out(node, audience == TO_THE_APART ? author->source : NO_PEER,
                         peers_find_key(&node->peers, author->stored.key), parts);
-    for (uint32_t i = 0; i < node->peers.met_count; i++) {
+    for (size_t i = 0; i < met; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        bool is_passed_on = peer->state == GOSSIP_PEER_ALIVE && !is_own &&
+        bool is_passed_on = peer->state == GOSSIP_PEER_ALIVE && audience == TO_THE_APART &&
                             parts[i] == RELAY_NOTHING && passes_on(node, author, peer);
 
         if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
@@ -444,21 +183,42 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         /* A peer that takes nothing would drop these too, and pulls them when it can. But one that
          * has all earlier events of this author may only be stuck on another author. */
         if (lacks_takes_nothing(node, peer) &&
-            gossip_vclock_get(&peer->holdings.clock, number) + 1 < first)
+            gossip_vclock_get(&peer->holdings.clock, author->stored.number) + 1 < first)
             continue;
-        if (audience == TO_ALL && !slots_admit_push(node, peer, receivers, count))
+        if (audience == TO_ALL && !slots_admit_push(node, peer, chosen.numbers, chosen.count))
             continue;
-        if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
-            plan_check(node, peer);
+        if (is_passed_on || parts[i] == RELAY_FOR_GROUP || neighbours_is_remote(node, peer))
+            neighbours_plan_check(node, peer);
         if (!flow_admit_push(node, peer))
             continue;
-        receivers[count++] = peer->number;
+        chosen.numbers[chosen.count++] = peer->number;
         /* The forwarder gets large events whole on any link: all others wait for it. */
-        if (audience != TO_FORWARDER || peer->number != node->forwarding.forwarder)
-            room = least(room, parts[i] == RELAY_FOR_GROUP ? 0 : flow_push_room(peer));
+        if (audience != TO_FORWARDER || peer != node_forwarder(node))
+            chosen.room =
+                least(chosen.room, parts[i] == RELAY_FOR_GROUP ? 0 : flow_push_room(peer));
     }
-    limit = (size_t)most(room, limit);
-    return count == 0 ? GOSSIP_OK : serve_push(node, number, first, limit, receivers, count);
+    *ret_receivers = chosen;
+    return GOSSIP_OK;
+}
+
+/* Pushes the events of an author from first on, if they have at most so many bytes. */
+static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, size_t limit,
+                       enum audience audience)
+{
+    const struct author *author = node->authors.items[number];
+    struct receivers receivers;
+    int error;
+
+    if ((node->lasting.without & WITHOUT_PUSH) != 0)
+        return GOSSIP_OK;
+    if (audience == TO_THE_APART && author->source >= node->peers.count)
+        return GOSSIP_OK; /* The events come from an archive. */
+    error = choose_receivers(node, author, first, audience, &receivers);
+    if (error < 0 || receivers.count == 0)
+        return error;
+    if (audience != TO_THE_APART && limit == PUSH_MAX)
+        limit = (size_t)most(receivers.room, limit);
+    return serve_push(node, number, first, limit, receivers.numbers, receivers.count);
 }
 
 /* Estimates how many different authors wrote the last deliveries, with a mask of 64 bits. */
@@ -515,8 +275,8 @@ static void clear_line(struct gossip_node *node)
         if (peer->state == GOSSIP_PEER_ALIVE && forward_covers(node, peer))
             flow_drop_waiting(node, peer);
     }
-    if (node->uplink.is_narrow)
-        flow_widen(node->peers.items[node->forwarding.forwarder], node->uplink.capacity);
+    if (uplink_is_narrow(node))
+        flow_widen(node_forwarder(node), uplink_capacity(node));
 }
 
 /* Pushes the own events that wait. */
@@ -530,7 +290,7 @@ static int push_own(struct gossip_node *node, bool may_wait)
     if (first == 0)
         return GOSSIP_OK;
     is_forwarded = (node->lasting.without & WITHOUT_PUSH) == 0 &&
-                   forward_take(node, gathered->author, first, gathered->bytes) != NO_PEER;
+                   forward_take(node, gathered->author, first, gathered->bytes);
     clear_line(node);
     if (may_wait && forward_is_sought(node)) {
         gathered->next_ms = node->now_ms + uplink_gather_ms(node);
@@ -552,7 +312,7 @@ static uint64_t first_for_few(const struct gossip_node *node)
     const struct spread_gathered *gathered = &node->gathered;
     const struct author *author;
 
-    if (!node->uplink.is_narrow)
+    if (!uplink_is_narrow(node))
         return 0;
     if (gathered->first != 0)
         return gathered->first;
@@ -569,7 +329,7 @@ int spread_push_rest(struct gossip_node *node)
     uint32_t author = node->gathered.author;
     int error = push_own(node, false);
 
-    if (node->forwarding.forwarder != NO_PEER) {
+    if (node_forwarder(node) != NULL) {
         author = node->forwarding.author;
         first = forward_stop(node);
     }
@@ -624,7 +384,7 @@ static int pass_on(struct gossip_node *node, uint32_t number)
 {
     const struct author *author = node->authors.items[number];
     bool is_asked = author->source < node->peers.count &&
-                    forward_is_asked(node, node->peers.items[author->source], number);
+                    forwarder_is_asked(node, node->peers.items[author->source], number);
 
     if (is_asked)
         uplink_note_events(node, bytes_in_batch(&node->batch, author));
@@ -639,7 +399,7 @@ int spread_push(struct gossip_node *node)
     if (!node_keeps_events(node))
         return GOSSIP_OK; /* An observer holds no events to push. */
     clear_line(node);
-    if (forward_take_request(node, &requested, &first)) {
+    if (forwarder_take_request(node, &requested, &first)) {
         int error = push_author(node, requested, first, PUSH_MAX, TO_ALL);
 
         if (error < 0)

@@ -1,8 +1,9 @@
 /*
  * Passing on: how a new event reaches nodes that its author does not reach. The author pushes the
  * event to all nodes that it hears. A node that delivers the event passes it on, but only between
- * two peers that do not hear each other. For that, nodes tell each other whom they hear. In a full
- * mesh nobody passes on anything, unless a writer on a narrow line has asked for that (forward.h).
+ * two peers that do not hear each other. For that, nodes tell each other whom they hear
+ * (neighbours.h). In a full mesh nobody passes on anything, unless a writer on a narrow line has
+ * asked for that (forward.h).
  *
  * If events of an author reach a node by several ways, the node prunes all but one. What is left is
  * a tree for each author, as in Plumtree (Leitao, Pereira and Rodrigues, "Epidemic Broadcast
@@ -30,19 +31,6 @@ int spread_prune(struct gossip_node *node, uint32_t peer, const struct wire_run_
  * pushed to us. An author that does this often counts as "selective": see push_causes(). */
 void spread_note_missed(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
 
-/* An exchange with peer begins. Tells the peer again whom we hear, if that is still to be repeated.
- * NOMEM. */
-int spread_tell_again(struct gossip_node *node, uint32_t peer);
-
-/* A peer has become alive. The peers that were told that we miss some node get the new list with
- * all its repeats, because nothing else would ever correct them. */
-void spread_note_alive(struct gossip_node *node);
-
-/* A member that was absent is back: informant is that member, or reports on it. Makes the peers
- * that do not hear informant ask us for a report. Else the news would rest at each hop for up to
- * half an hour. */
-void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOSSIP_ID_SIZE]);
-
 /* Pushes new events: our own to all alive peers, or to relays in a large cluster; those of others
  * to the peers that the sender does not reach. Own events that soon follow others wait for a few
  * milliseconds, so that one push has them all. IO, DAMAGED, NOMEM. */
@@ -59,7 +47,6 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
  * NOMEM. */
 int spread_push_rest(struct gossip_node *node);
 
-int spread_time(struct gossip_node *node);
 uint64_t spread_deadline(const struct gossip_node *node);
 
 #endif

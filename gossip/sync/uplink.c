@@ -1,5 +1,7 @@
 #include "gossip/sync/uplink.h"
 
+#include <assert.h>
+
 #include "gossip/base/least.h"
 #include "gossip/sync/flow.h"
 
@@ -30,6 +32,10 @@ enum {
     GATHER_LEAST_MS = 20,
     GATHER_MOST_MS = 500,
     GATHER_UNKNOWN_MS = 50,
+    /* What was sent to all peers fills a line for long after it is found narrow, and a line below
+     * 256 kbit/s is soon full again. */
+    DRAIN_MS = 20000,
+    SLOW_RATE = 32000,
 };
 
 /* Adds bytes to the count of the present second. */
@@ -187,6 +193,51 @@ bool uplink_was_busy(const struct gossip_node *node, uint64_t rtt_ms)
     return node->now_ms - node->uplink.busy_ms < SECOND_MS + 2 * rtt_ms;
 }
 
+bool uplink_is_narrow(const struct gossip_node *node)
+{
+    return node->uplink.is_narrow;
+}
+
+bool uplink_is_very_narrow(const struct gossip_node *node)
+{
+    return node->uplink.is_narrow && node->uplink.capacity < SLOW_RATE;
+}
+
+bool uplink_is_draining(const struct gossip_node *node)
+{
+    return node->uplink.is_narrow && uplink_narrow_ms(node) < DRAIN_MS;
+}
+
+uint64_t uplink_narrow_ms(const struct gossip_node *node)
+{
+    return node->now_ms - node->uplink.found_ms;
+}
+
+uint64_t uplink_idle_ms(const struct gossip_node *node)
+{
+    return node->now_ms - most(node->uplink.busy_ms, node->uplink.found_ms);
+}
+
+bool uplink_has_events(const struct gossip_node *node)
+{
+    return node->now_ms - node->uplink.written_ms < SECOND_MS;
+}
+
+uint64_t uplink_capacity(const struct gossip_node *node)
+{
+    return node->uplink.capacity;
+}
+
+void uplink_note_carried(struct gossip_node *node, uint64_t rate)
+{
+    node->uplink.carried_rate = rate;
+}
+
+uint64_t uplink_limit(const struct gossip_node *node)
+{
+    return node->uplink.is_narrow ? node->uplink.capacity : node->uplink.carried_rate;
+}
+
 uint64_t uplink_copies(const struct gossip_node *node)
 {
     return node->uplink.is_narrow ? node->uplink.capacity / 2 / (demand_rate(node) + 1)
@@ -216,10 +267,10 @@ uint64_t uplink_gather_ms(const struct gossip_node *node)
 static bool lacks_room(const struct gossip_node *node)
 {
     uint64_t since_ms = node->now_ms - least(node->now_ms, 2 * (uint64_t)ROUTINE_PAUSE_MOST_MS);
-    uint32_t forwarder = node->forwarding.forwarder;
+    const struct peer *forwarder = node_forwarder(node);
 
     return (node->uplink.is_narrow && node->uplink.needed_ms > since_ms) ||
-           (forwarder != NO_PEER && is_congested(node, node->peers.items[forwarder], since_ms));
+           (forwarder != NULL && is_congested(node, forwarder, since_ms));
 }
 
 bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes)
@@ -233,4 +284,44 @@ bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_
         return false;
     uplink->routine_ms[routine] = node->now_ms + least(pause_ms, ROUTINE_PAUSE_MOST_MS);
     return true;
+}
+
+/* ---- Delay. ---- */
+
+void uplink_measure_delay(struct gossip_node *node)
+{
+    uint64_t nearest_ms = PATIENCE_MAX_MS;
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0)
+            nearest_ms = least(nearest_ms, peer_patience(peer));
+    }
+    node->uplink.patience_ms = most(GOSSIP_PROMISE_MS, 2 * nearest_ms);
+}
+
+uint64_t uplink_patience_ms(const struct gossip_node *node)
+{
+    return node->uplink.patience_ms;
+}
+
+bool uplink_is_slow(const struct gossip_node *node)
+{
+    return node->uplink.patience_ms > GOSSIP_PROMISE_MS;
+}
+
+uint64_t uplink_least_pause(const struct peer *peer)
+{
+    return peer->rtt_ms < RTT_SLOW_MS ? 0 : 2 * peer_patience(peer);
+}
+
+void uplink_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct uplink *uplink = &node->uplink;
+
+    (void)sample;
+    assert(!uplink->is_narrow ||
+           (uplink->found_ms <= uplink->needed_ms && uplink->found_ms < uplink->trial_ms));
+    assert(uplink->needed_ms <= node->now_ms && uplink->patience_ms <= 2 * PATIENCE_MAX_MS);
 }

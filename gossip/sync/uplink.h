@@ -49,4 +49,38 @@ uint64_t uplink_gather_ms(const struct gossip_node *node);
  * Each peer causes such bytes in each period, so they alone could fill a narrow line. */
 bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes);
 
+/* Whether the line is narrow; whether it is so and carries less than 256 kbit/s; and whether its
+ * queue may still hold what was sent before it was found so. */
+bool uplink_is_narrow(const struct gossip_node *node);
+bool uplink_is_very_narrow(const struct gossip_node *node);
+bool uplink_is_draining(const struct gossip_node *node);
+
+/* For how long a narrow line has been so, and for how long of that it has not been busy. */
+uint64_t uplink_narrow_ms(const struct gossip_node *node);
+uint64_t uplink_idle_ms(const struct gossip_node *node);
+
+/* Whether there were new events for all peers in the last second. */
+bool uplink_has_events(const struct gossip_node *node);
+
+/* The most bytes that the line has lately carried in a second. */
+uint64_t uplink_capacity(const struct gossip_node *node);
+
+/* What the line is known to carry at most, in bytes a second; 0: unknown. If it was never full,
+ * only a single flow that lagged can show that: the first call notes its rate. */
+void uplink_note_carried(struct gossip_node *node, uint64_t rate);
+uint64_t uplink_limit(const struct gossip_node *node);
+
+/* If even the nearest peer answers slowly, the delay is on our own line, and no other peer would be
+ * quicker. The first call looks at that. The second says how long it is worth waiting for one peer,
+ * and the third whether that is longer than usual. */
+void uplink_measure_delay(struct gossip_node *node);
+uint64_t uplink_patience_ms(const struct gossip_node *node);
+bool uplink_is_slow(const struct gossip_node *node);
+
+/* The least pause between routine exchanges with peer. It is 0 unless its round trip is so long
+ * that the line is probably narrow and full. Digests would then take much of it from the events. */
+uint64_t uplink_least_pause(const struct peer *peer);
+
+void uplink_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

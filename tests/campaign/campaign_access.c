@@ -33,10 +33,9 @@ static unsigned find_forwarder(struct world *world, unsigned writer)
 {
     const struct gossip *gossip = world_gossip(world, writer);
 
-    if (gossip == NULL || gossip->node->forwarding.forwarder == NO_PEER)
+    if (gossip == NULL || node_forwarder(gossip->node) == NULL)
         return UINT_MAX;
-    return world_find_key(
-        world, gossip->node->peers.items[gossip->node->forwarding.forwarder]->certificate.key);
+    return world_find_key(world, node_forwarder(gossip->node)->certificate.key);
 }
 
 unsigned access_aim(struct campaign *campaign, const struct action *action)
@@ -61,7 +60,7 @@ void access_set(struct campaign *campaign, unsigned node, const struct virtual_a
 void access_observe(struct campaign *campaign, unsigned number)
 {
     const struct gossip_node *node = world_gossip(campaign->world, number)->node;
-    uint32_t forwarder = node->forwarding.forwarder;
+    uint32_t forwarder = node_forwarder(node) == NULL ? NO_PEER : node_forwarder(node)->number;
     uint32_t *known = &campaign->nodes[number].forwarder;
 
     if (forwarder != NO_PEER && forwarder + 1 != *known && !campaign->is_calm) {

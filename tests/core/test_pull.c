@@ -4,7 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/sync/pull.h"
-#include "gossip/sync/race.h"
+#include "gossip/sync/claims.h"
 #include "gossip/sync/receive.h"
 #include "gossip/sync/serve.h"
 #include "gossip/library/service.h"
@@ -70,7 +70,7 @@ GUARD(answer_goes_on_only_behind_parts_that_were_taken)
         peer->pull.wants[0].author[0] ^= why == UNKNOWN_AUTHOR;
         n1->space.is_read_only = why == READ_ONLY;
         if (why == ANOTHER_BRINGS_THEM)
-            author_of(n1, n2)->asked_peer = peer_of(n1, n3)->number;
+            author_of(n1, n2)->claim.peer = peer_of(n1, n3)->number;
         peer->exchange = EXCHANGE_NONE;
         part.index = 1;
         part.count = 4;
@@ -108,11 +108,11 @@ static bool race(size_t new_bytes)
 
     for (int i = 0; i < 50; i++) {
         part.data = (struct wire_bytes){data, new_bytes};
-        race_note_part(n1, peer_of(n1, n2), &part, true);
+        claims_note_part(n1, peer_of(n1, n2), &part, true);
         part.data.size = sizeof(data) - new_bytes;
-        race_note_part(n1, peer_of(n1, n2), &part, false);
+        claims_note_part(n1, peer_of(n1, n2), &part, false);
         part.data.size = sizeof(data);
-        has_lost = race_note_part(n1, peer_of(n1, n3), &part, true) != NULL || has_lost;
+        has_lost = !claims_note_part(n1, peer_of(n1, n3), &part, true) || has_lost;
         pass(n1, 100);
     }
     return has_lost;
@@ -126,10 +126,10 @@ GUARD(source_that_trickles_wins_no_race_and_keeps_no_trust)
         begin_pull(3);
         pass(n1, first_ms);
         assert_int_equal(race(was_fast ? 1000 : 1), was_fast);
-        assert_int_equal(race_trust_ms(n1, peer_of(n1, n2)) > first_ms, was_fast);
+        assert_int_equal(claims_trust_ms(n1, peer_of(n1, n2)) > first_ms, was_fast);
         race(1);
         assert_false(race(1));
-        assert_int_equal(race_trust_ms(n1, peer_of(n1, n2)), first_ms);
+        assert_int_equal(claims_trust_ms(n1, peer_of(n1, n2)), first_ms);
     }
 }
 
@@ -155,7 +155,7 @@ GUARD(no_trick_holds_an_author_back_for_longer)
         assert_int_equal(peer->pull.want_count, 2);
         peer->acks = true;
         peer->rtt_ms = 5000;
-        n1->pulls.promise_max_ms = GOSSIP_PROMISE_MS + (trick == PAUSES);
+        n1->uplink.patience_ms = GOSSIP_PROMISE_MS + (trick == PAUSES);
         part.request = peer->pull.request;
         part.run.author = trick == OWN_RUNS ? author_of(n1, n2)->stored.id : held->stored.id;
         part.run.first = part.run.last = trick == OWN_RUNS ? 1 : 2;
@@ -163,7 +163,7 @@ GUARD(no_trick_holds_an_author_back_for_longer)
             if (trick != PAUSES || ms % 4000 == 0) {
                 part.count += trick == MORE_WINDOWS;
                 OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
-                assert_int_equal(held->asked_until > n1->now_ms, ms < trust_ms);
+                assert_int_equal(claims_until_ms(held) > n1->now_ms, ms < trust_ms);
             }
             pass(n1, STEP_MS);
             OK(pull_time(n1));
@@ -176,7 +176,7 @@ static void send_two_windows(struct peer *peer, struct wire_part part)
 {
     for (uint32_t count = part.count; part.index < 3; part.index++) {
         part.count = count + (part.index > 0);
-        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+        assert_true(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED) >= 0);
     }
 }
 
@@ -193,7 +193,7 @@ GUARD(new_pulls_win_no_time_for_an_author_that_was_left_out)
         halt(3);
         peer = peer_of(n1, n2);
         memcpy(needs[0].author, author_of(n1, n2)->stored.id, GOSSIP_ID_SIZE);
-        peer->failed = why == HAS_FAILED;
+        peer->promise.has_failed = why == HAS_FAILED;
         if (why != UNKNOWN && why != JUST_BEGUN)
             memcpy(needs[1].author, author_of(n1, n3)->stored.id, GOSSIP_ID_SIZE);
         OK(pull_begin(n1, peer->number, needs, 2, NULL, 0));

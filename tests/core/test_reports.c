@@ -10,7 +10,7 @@
 #include "gossip/state/pace.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/reports.h"
-#include "gossip/sync/spread.h"
+#include "gossip/sync/neighbours.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 
@@ -556,13 +556,13 @@ GUARD(list_that_only_a_repeat_has_told_is_corrected)
     told = peer_of(n1, n2);
     told->spread.repeat = 1;
     peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
-    OK(spread_tell_again(n1, told->number));
+    OK(neighbours_tell_again(n1, told->number));
     carry(n1, n2, MESSAGE_SPREAD);
     assert_false(presence_peer_hears(&peer_of(n2, n1)->spread, n3->identity->node));
     peer_of(n1, n3)->state = GOSSIP_PEER_ALIVE;
     node_hearing_changed(n1);
     pass(n1, STORY_MINUTE_MS);
-    OK(spread_time(n1));
+    OK(neighbours_time(n1));
     carry(n1, n2, MESSAGE_SPREAD);
     assert_true(presence_peer_hears(&peer_of(n2, n1)->spread, n3->identity->node));
 }
@@ -579,7 +579,7 @@ GUARD(list_is_corrected_after_a_restart_of_its_receiver)
         OK(peer_set_boot(told, told->boot_id + 1, 0));
         node_hearing_changed(n1);
         pass(n1, STORY_MINUTE_MS);
-        OK(spread_time(n1));
+        OK(neighbours_time(n1));
         assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), was_told);
     }
 }

@@ -46,12 +46,16 @@ static struct gossip_node *core_of(struct world *world, unsigned node)
     return world_gossip(world, node)->node;
 }
 
-/* The node behind a peer number of the site. */
-static unsigned node_of(struct world *world, uint32_t peer)
+/* The node behind a peer of the site. */
+static unsigned node_of(struct world *world, const struct peer *peer)
 {
-    assert_int_not_equal(peer, NO_PEER);
-    return world_find_key(world,
-                          core_of(world, site_node(world))->peers.items[peer]->certificate.key);
+    assert_non_null(peer);
+    return world_find_key(world, peer->certificate.key);
+}
+
+static const struct peer *forwarder_of(struct world *world)
+{
+    return node_forwarder(core_of(world, site_node(world)));
 }
 
 static const struct forwarding *forwarding_of(struct world *world)
@@ -98,16 +102,16 @@ static void writer_returns_to_direct_pushes(struct story *story)
 
     /* It writes less. */
     fill_half(world, &megabit, 60000);
-    assert_int_not_equal(forwarding_of(world)->forwarder, NO_PEER);
+    assert_non_null(forwarder_of(world));
     site_write(world, &(struct site_writing){200, 500, 0, 40 * STORY_SECOND_MS});
-    assert_int_equal(forwarding_of(world)->forwarder, NO_PEER);
+    assert_null(forwarder_of(world));
 
     /* Its line gets better. */
     fill_half(world, &megabit, 60000);
-    assert_int_not_equal(forwarding_of(world)->forwarder, NO_PEER);
+    assert_non_null(forwarder_of(world));
     virtual_network_set_access(world_network(world), SITE, &wide);
     site_write(world, &(struct site_writing){6000, megabit.up / 10, 0, 4 * STORY_MINUTE_MS});
-    assert_int_equal(forwarding_of(world)->forwarder, NO_PEER);
+    assert_null(forwarder_of(world));
     story_end(story);
 }
 
@@ -116,7 +120,7 @@ static void wide_writer_pushes_directly(struct story *story)
     struct world *world = begin(story, NODES, &wide);
 
     assert_in_range(fill_half(world, &megabit, 60000).longest_ms, 1, 10);
-    assert_int_equal(forwarding_of(world)->forwarder, NO_PEER);
+    assert_null(forwarder_of(world));
     story_end(story);
 }
 
@@ -148,7 +152,7 @@ static void metered_peers_are_chosen_last(struct story *story)
     struct world *world = begin_metered(story, NODES - 2);
 
     story_tells(world, SITE, "x");
-    assert_int_equal(node_of(world, forwarding_of(world)->forwarder), NODES - 2);
+    assert_int_equal(node_of(world, forwarder_of(world)), NODES - 2);
     story_end(story);
 }
 
@@ -178,7 +182,7 @@ static void forwarder_cannot_hold_events_back(struct story *story)
     for (unsigned way = 0; way < WAYS; way++) {
         struct world *world = begin_metered(story, 0);
         uint64_t seq = story_tells(world, SITE, "x");
-        struct story_lost lost = {node_of(world, forwarding_of(world)->forwarder), NODES};
+        struct story_lost lost = {node_of(world, forwarder_of(world)), NODES};
 
         world_run(world, 5 * STORY_MINUTE_MS);
         if (way == SERVES_ONLY_MONITOR)
@@ -205,7 +209,7 @@ static void lost_push_does_not_depose_the_forwarder(struct story *story)
 {
     struct world *world = begin_metered(story, 0);
     uint64_t seq = story_tells(world, SITE, "x");
-    uint32_t forwarder = forwarding_of(world)->forwarder;
+    const struct peer *forwarder = forwarder_of(world);
     struct story_lost lost = {SITE, node_of(world, forwarder), 1};
 
     world_run(world, 5 * STORY_MINUTE_MS);
@@ -214,7 +218,7 @@ static void lost_push_does_not_depose_the_forwarder(struct story *story)
     world_run(world, 5 * STORY_SECOND_MS);
     assert_int_equal(lost.left, 0);
     assert_true(all_have(world, seq + 1, NODES));
-    assert_int_equal(forwarding_of(world)->forwarder, forwarder);
+    assert_ptr_equal(forwarder_of(world), forwarder);
     story_end(story);
 }
 
@@ -228,7 +232,7 @@ static void writer_cannot_make_its_forwarder_repeat_events(struct story *story)
     uint64_t before;
 
     site_write(world, &(struct site_writing){8000, 8000, 0, 5 * STORY_SECOND_MS});
-    forwarder = node_of(world, site->forwarding.forwarder);
+    forwarder = node_of(world, node_forwarder(site));
     memcpy(message + 2, site->authors.items[site->self]->stored.id, GOSSIP_ID_SIZE);
     put_fixed(message + 2 + GOSSIP_ID_SIZE, 1, 8);
     world_run(world, STORY_MINUTE_MS);
@@ -271,7 +275,7 @@ static void outage_does_not_end_forwarding(struct story *story)
 
     /* All that a writer asks in vain while its line is down. */
     for (size_t i = 0; i < 3; i++) {
-        struct forward_peer *forward = &core_of(world, 3)->peers.items[i]->spread.forward;
+        struct fitness *forward = &core_of(world, 3)->peers.items[i]->fitness;
 
         forward->offers = 4;
         forward->said_ms = core_of(world, 3)->now_ms;
@@ -286,7 +290,7 @@ static void put_and_stop_needs_no_forwarder(struct story *story)
 {
     struct world *world = begin_metered(story, 0);
     uint64_t seq = story_tells(world, SITE, "x");
-    unsigned forwarder = node_of(world, forwarding_of(world)->forwarder);
+    unsigned forwarder = node_of(world, forwarder_of(world));
 
     world_run(world, STORY_MINUTE_MS);
     world_kill(world, forwarder, VIRTUAL_DAMAGE_NONE);
@@ -456,12 +460,12 @@ static void put_and_stop_on_a_full_line_reaches_all(struct story *story)
 
         site->forwarding.pause_ms = is_forwarded ? 0 : UINT64_MAX;
         fill_half(world, &megabit, 4000);
-        assert_int_equal(site->forwarding.forwarder != NO_PEER, is_forwarded);
+        assert_int_equal(node_forwarder(site) != NULL, is_forwarded);
         world_run(world, 3 * STORY_SECOND_MS); /* The monitor confirms all so far. */
         assert_in_range(uplink_copies(site), 0, 4);
         seq = story_have(world, SITE, SITE);
         for (size_t i = 0; i < site->peers.met_count; i++) {
-            if (i < 4 || site->peers.met[i] == site->forwarding.forwarder)
+            if (i < 4 || site->peers.items[site->peers.met[i]] == node_forwarder(site))
                 world_kill(world, node_of(world, site->peers.met[i]), VIRTUAL_DAMAGE_NONE);
         }
         assert_true(world_publish(world, SITE, "y", 1));

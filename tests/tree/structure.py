@@ -50,11 +50,14 @@ LAYERS = {
 # rows, and those in its own string, with which it forms a circle.
 SYNC_ROWS = [
     ["congestion", "window", "relay", "catch_up", "reboot", "records_first", "pruned_branch",
-     "race", "uplink", "skew"],
+     "uplink", "skew"],
+    ["claims", "fitness", "neighbours"],
+    ["forwarder"],
     ["forward", "slots"],
     ["flow serve", "readiness"],
     ["spread", "pages"],
     ["pull", "audit", "authentication"],
+    ["repair"],
     ["liveness suspicion addresses reports receipts", "receive forks", "refuse"],
     ["greet clone", "gap", "comparison", "branch_relay"],
     ["amnesia", "walk", "record_search", "beacons"],
@@ -164,7 +167,8 @@ FIELD_OWNERS = {
     "state/assembly": ["assemblies"],
     "state/held": ["held"],
     "state/pace": ["pace", "reports.next"],
-    "state/peers": ["peers", "peer.holdings", "peer.presence", "presence"],
+    "state/peers": ["peers", "peer.holdings", "peer.presence", "presence", "peer.fitness", "peer.forward",
+                    "peer.lease"],
     "state/mentions": ["mentions"],
     "state/references": ["references"],
     "floors/repack": ["floor.repack"],
@@ -198,8 +202,13 @@ FIELD_OWNERS = {
     "publish/stored_branches": ["reissue.branch_search"],
     "publish/reissue": ["reissue"],
     "sync/pruned_branch": ["reissue.pages_ms"],
-    "sync/forward": ["gossip_node.forwarding", "forwarding", "forward_peer", "forward_watch"],
-    "sync/race": ["pull.race", "race_entry"],
+    "sync/forward": ["forwarding", "forward_peer", "forward_watch"],
+    "sync/forwarder": ["gossip_node.to_pass_on", "lease", "author.requested"],
+    "sync/fitness": ["fitness"],
+    "sync/claims": ["claim", "promise", "trust", "pull_want.trust", "pull_want.number", "race_entry"],
+    "sync/repair": ["repair"],
+    "sync/neighbours": ["spread_peer.ids", "spread_peer.id_count", "spread_peer.counter", "spread_peer.hears_only",
+                        "spread_peer.told", "spread_peer.repeat", "spread_peer.has_news"],
     "sync/slots": ["slots", "slot_wait"],
     "sync/uplink": ["uplink", "second"],
     "floors/diverged": ["reissue.has_diverged"],
@@ -232,6 +241,8 @@ FIELD_OWNERS = {
     "sync/spread": ["spread_gathered"],
     "sync/suspicion": ["peers.verdict_ms", "presence.vouched_ms", "presence.guesser", "presence.verdict_ms"],
 }
+# Fields of a node that only their owner may even read. Others ask it named questions.
+PRIVATE_FIELDS = {"uplink": "sync/uplink"}
 # Every module adds to the counters, and to the stamp when it has seen or written an event. A target,
 # like an author and the loose fields of a peer, has no single owner.
 SHARED_FIELDS = {"gossip_node.stats", "gossip_node.hlc", "target"}
@@ -386,7 +397,7 @@ def assignments(text, structs):
 
 
 def fields(root, owned=None, excepted=None):
-    """Only its owner assigns a field of a node."""
+    """Only its owner assigns a field of a node, or reads a private one."""
     owner_of = {row: module for module, rows in (owned or FIELD_OWNERS).items() for row in rows}
     unused = {(module, row) for module, rows in (FOREIGN_WRITES if excepted is None else excepted).items()
               for row in rows}
@@ -399,6 +410,9 @@ def fields(root, owned=None, excepted=None):
             yield f"FIELD_OWNERS: there is no {row}"
     for path, text in texts.items():
         module = path.with_suffix("").as_posix()[len("gossip/"):]
+        for field, owner in PRIVATE_FIELDS.items():
+            if module != owner and re.search(rf"->{field}\b", text):
+                yield f"{path}: reads {field}, which only {owner}.c may"
         for line, way in assignments(text, structs) if module != "state/museum" else ():
             rows = [row for struct, field in way[::-1] for row in (f"{struct}.{field}", struct)]
             row = next((row for row in rows if row in owner_of or row in SHARED_FIELDS), None)
