@@ -8,7 +8,7 @@
 #include "cmd/args/command.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/ticker.h"
-#include "cmd/verbs/request.h"
+#include "cmd/verbs/common/request.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 

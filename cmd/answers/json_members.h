@@ -41,4 +41,9 @@ void json_members_clear(struct json_members *members);
 /* All zero if there is none. */
 struct json_member json_members_get(const struct json_members *members, const char *name);
 
+static inline bool json_members_has(const struct json_members *object, const char *name)
+{
+    return json_members_get(object, name).kind != KIND_ABSENT;
+}
+
 #endif

@@ -17,7 +17,7 @@
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 enum {
     /* The time between two questions whether the backup is done; it doubles from

@@ -14,7 +14,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/gossip.h"
 #include "store/base/explanation.h"
 

@@ -8,7 +8,7 @@
 
 #include "cmd/base/input.h"
 #include "cmd/client/directory.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 
 enum { STEP_MS = 10000, GRACE_MS = 5000 };

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 struct export_options {
     const char *author;

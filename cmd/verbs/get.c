@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cmd/base/output.h"
-#include "cmd/verbs/keyed.h"
+#include "cmd/verbs/common/keyed.h"
 
 static enum exit_code print_all(const struct json_values *values)
 {

@@ -9,7 +9,7 @@
 #include "cmd/client/directory.h"
 #include "cmd/server/invite/book.h"
 #include "cmd/server/invite/datagrams.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/hex.h"
 
 struct invite_options {

@@ -1,6 +1,6 @@
 #include "cmd/args/command.h"
 
-#include "cmd/verbs/keyed.h"
+#include "cmd/verbs/common/keyed.h"
 
 struct keys_options {
     struct ask question;

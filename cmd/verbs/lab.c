@@ -20,7 +20,7 @@
 #include "cmd/lab/run/run.h"
 #include "cmd/lab/run/workers.h"
 #include "cmd/sim/script/script_check.h"
-#include "cmd/verbs/lab_report.h"
+#include "cmd/verbs/parts/lab_report.h"
 
 /* The rows of lab_options. */
 enum {

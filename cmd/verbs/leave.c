@@ -6,7 +6,7 @@
 
 #include "cmd/base/now.h"
 #include "cmd/client/directory.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/least.h"
 
 enum { DEFAULT_MS = 60000, LAST_MS = 24 * 3600 * 1000, GRACE_MS = 30000 };

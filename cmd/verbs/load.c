@@ -10,12 +10,12 @@
 #include "cmd/base/input.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/ticker.h"
-#include "cmd/verbs/batcher.h"
-#include "cmd/verbs/keyed.h"
-#include "cmd/verbs/load_file.h"
-#include "cmd/verbs/load_repeats.h"
-#include "cmd/verbs/preview.h"
-#include "cmd/verbs/undo_hint.h"
+#include "cmd/verbs/common/batcher.h"
+#include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/common/preview.h"
+#include "cmd/verbs/common/undo_hint.h"
+#include "cmd/verbs/load/file.h"
+#include "cmd/verbs/load/repeats.h"
 #include "gossip/format/frame.h"
 
 enum { FAULT_SIZE = 1024 };

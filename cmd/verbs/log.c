@@ -5,8 +5,8 @@
 
 #include "cmd/args/when.h"
 #include "cmd/picture/export/export.h"
-#include "cmd/verbs/ask.h"
-#include "cmd/verbs/keyed.h"
+#include "cmd/verbs/common/ask.h"
+#include "cmd/verbs/common/keyed.h"
 #include "gossip/gossip.h"
 
 /* The request and the texts that its arguments point to. */

@@ -1,7 +1,7 @@
 #include "cmd/args/command.h"
 
 #include "cmd/answers/fields.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 static const struct command_option members_options[] = {{ASK_FORMER}, {ASK_SHORT}, {.name = NULL}};
 

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "cmd/answers/fields.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 /* A terminal that a program has made for itself tells no width, and counts as a pipe. */
 static bool is_narrow_terminal(void)

@@ -14,7 +14,7 @@
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/certificate.h"
 

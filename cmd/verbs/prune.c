@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "cmd/args/amount.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 enum {
     DEFAULT_MS = 2000,

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "cmd/base/input.h"
-#include "cmd/verbs/ask.h"
-#include "cmd/verbs/publish_lines.h"
+#include "cmd/verbs/common/ask.h"
+#include "cmd/verbs/parts/publish_lines.h"
 #include "gossip/limits.h"
 
 static enum exit_code publish_one(struct ask question, const char *data, const char *directory)

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "cmd/base/input.h"
-#include "cmd/verbs/delete_prefix.h"
-#include "cmd/verbs/keyed.h"
+#include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/parts/delete_prefix.h"
 
 struct writing {
     struct command_line *line;

@@ -10,12 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/verbs/recover_files.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/files.h"
 #include "cmd/answers/json.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/files.h"
+#include "cmd/verbs/common/recover_files.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"
 #include "gossip/membership.h"

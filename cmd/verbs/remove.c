@@ -6,7 +6,7 @@
 
 #include "cmd/args/amount.h"
 #include "cmd/client/directory.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 
 enum { NAMES_MAX = 200 };

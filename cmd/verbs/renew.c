@@ -14,7 +14,7 @@
 #include "cmd/base/output.h"
 #include "cmd/client/files.h"
 #include "cmd/server/invite/guest.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/typed.h"
 #include "gossip/library/host.h"

@@ -8,8 +8,8 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
 #include "cmd/base/output.h"
-#include "cmd/verbs/keyed.h"
-#include "cmd/verbs/merge_tool.h"
+#include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/parts/merge_tool.h"
 #include "gossip/base/least.h"
 
 /* How old equal values must be before resolve writes them once more. Their writer goes first. */

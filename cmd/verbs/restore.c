@@ -5,7 +5,7 @@
 
 #include "cmd/base/input.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/verbs/recover_files.h"
+#include "cmd/verbs/common/recover_files.h"
 #include "cmd/verbs/verify.h"
 #include "gossip/format/identity.h"
 #include "store/base/lock.h"

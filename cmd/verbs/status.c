@@ -3,7 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 /* Prints each problem of the node in one line. Returns EXIT_NO if there are any. */
 static enum exit_code complain_of_problems(const char *directory)

@@ -1,6 +1,6 @@
 #include "cmd/args/command.h"
 
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 struct take_options {
     bool force;

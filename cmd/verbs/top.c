@@ -13,7 +13,7 @@
 #include "cmd/base/screen.h"
 #include "cmd/base/signals.h"
 #include "cmd/client/client.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 
 enum {
     REDRAW_MS = 1000,

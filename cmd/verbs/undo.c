@@ -9,11 +9,11 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
-#include "cmd/base/ticker.h"
 #include "cmd/base/signals.h"
-#include "cmd/verbs/keyed.h"
-#include "cmd/verbs/preview.h"
-#include "cmd/verbs/undo_hint.h"
+#include "cmd/base/ticker.h"
+#include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/common/preview.h"
+#include "cmd/verbs/common/undo_hint.h"
 
 enum { PRINTED_AT_ONCE = 65536 };
 

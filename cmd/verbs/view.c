@@ -6,8 +6,8 @@
 
 #include "cmd/base/output.h"
 #include "cmd/client/cursor_file.h"
-#include "cmd/verbs/keyed.h"
-#include "cmd/verbs/view_command.h"
+#include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/follow/view_command.h"
 
 struct viewing {
     struct ask question;

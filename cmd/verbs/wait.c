@@ -16,7 +16,7 @@
 #include "cmd/client/directory.h"
 #include "cmd/client/remote.h"
 #include "cmd/server/api/api.h"
-#include "cmd/verbs/ask.h"
+#include "cmd/verbs/common/ask.h"
 #include "gossip/base/least.h"
 #include "gossip/transport.h"
 #include "store/base/lock.h"

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "cmd/verbs/ask.h"
-#include "cmd/verbs/keyed.h"
-#include "cmd/verbs/watch_follow.h"
+#include "cmd/verbs/common/ask.h"
+#include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/follow/watch_follow.h"
 
 /* Takes what follows "--" as the command, and ends the words there. */
 static void split_command(char **words, struct program *program)

@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "cmd/verbs/load_file.h"
+#include "cmd/verbs/load/file.h"
 #include "gossip/format/frame.h"
 
 static bool go_on(void *context)

@@ -12,9 +12,11 @@ fuzzers = {
       '../../cmd/base/journal.c', '../../cmd/base/output.c', '../../cmd/base/ticker.c',
       '../../cmd/base/units.c']),
   'load': not get_option('fuzz') ? cmd_internal : declare_dependency(dependencies: [node_internal, jansson],
-    sources: ['../../cmd/verbs/load_blanks.c', '../../cmd/verbs/load_csv.c', '../../cmd/verbs/load_env.c',
-      '../../cmd/verbs/load_file.c', '../../cmd/verbs/load_input.c', '../../cmd/verbs/load_json.c',
-      '../../cmd/verbs/load_object.c', '../../cmd/answers/json_read.c', '../../cmd/args/when.c',
+    sources: ['../../cmd/verbs/load/blanks.c', '../../cmd/verbs/load/csv.c', '../../cmd/verbs/load/env.c',
+      '../../cmd/verbs/load/file.c', '../../cmd/verbs/load/input.c', '../../cmd/verbs/load/json.c',
+      '../../cmd/verbs/load/form.c', '../../cmd/verbs/load/likeness.c', '../../cmd/verbs/load/rows.c',
+      '../../cmd/verbs/load/settings.c',
+      '../../cmd/verbs/load/object.c', '../../cmd/answers/json_read.c', '../../cmd/args/when.c',
       '../../cmd/base/allocate.c']),
 }
 

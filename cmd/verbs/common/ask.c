@@ -1,0 +1,639 @@
+#include "cmd/verbs/common/ask.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/args/service.h"
+#include "cmd/base/colour.h"
+#include "cmd/base/now.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
+#include "cmd/client/client.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/files.h"
+#include "cmd/client/remote.h"
+#include "cmd/server/api/api.h"
+#include "gossip/base/crypto.h"
+#include "gossip/library/host.h"
+#include "store/base/lock.h"
+
+enum {
+    BLOCK_SIZE = 65536,
+    ERROR_SIZE_MAX = 65536,
+    /* A node that starts or ends uses the store, but does not listen yet or any more. Try again. */
+    LOCKED_TRIES = 100,
+    LOCKED_WAIT_MS = 50,
+    /* If a publication takes longer than this, tell the user why. */
+    WONDER_MS = 1000,
+    RETRY_WAIT_MS = 50,
+    HANGUPS_MAX = 5,
+    PATIENCE_MS = 60000,
+};
+
+void ask_add(struct ask *ask, const char *name, const char *value)
+{
+    size_t i = 0;
+
+    if (!value)
+        return;
+    while (i < ASK_ARGUMENTS_MAX && ask->arguments[i].name)
+        i++;
+    assert(i < ASK_ARGUMENTS_MAX);
+    ask->arguments[i].name = name;
+    ask->arguments[i].value = value;
+}
+
+void ask_add_number(struct ask *ask, const char *name, uint64_t value)
+{
+    size_t i = 0;
+
+    while (ask->numbers[i][0])
+        i++;
+    if (value == 0)
+        return;
+    snprintf(ask->numbers[i], sizeof(ask->numbers[i]), "%" PRIu64, value);
+    ask_add(ask, name, ask->numbers[i]);
+}
+
+/* Only for answers that a terminal shows. */
+static bool wants_colour(const struct ask *ask)
+{
+    return ask->plain && !ask->answer && !ask->out && strcmp(ask->method, "GET") == 0 &&
+           colour_is_wanted(STDOUT_FILENO);
+}
+
+/* Builds path and query, percent-encoded. */
+static void add_target(const struct ask *ask, bool knows_limit, struct text *target)
+{
+    bool is_timed = ask->is_conditional ? ask->has_limit && (knows_limit || ask->received_by > 0)
+                                        : ask->wants_complete || ask->received_by > 0;
+    char number[24];
+
+    text_add(target, ask->path);
+    for (size_t i = 0; i < ASK_ARGUMENTS_MAX && ask->arguments[i].name; i++)
+        client_add_argument(target, ask->arguments[i].name, ask->arguments[i].value);
+    if (wants_colour(ask))
+        client_add_argument(target, "colour", "1");
+    if (ask->wants_complete)
+        client_add_argument(target, "complete", "1");
+    snprintf(number, sizeof(number), "%" PRIu64, ask->received_by);
+    if (ask->received_by > 0)
+        client_add_argument(target, "received_by", number);
+    snprintf(number, sizeof(number), "%" PRIu32, ask->retry_ms);
+    if (is_timed)
+        client_add_argument(target, "timeout_ms", number);
+}
+
+/* Adds a token as an argument. A long one begins the body instead. */
+static void add_token(const char *name, const char *size_name, const char *token,
+                      struct text *target, struct text *body)
+{
+    char size[24];
+
+    if (!token)
+        return;
+    if (strlen(token) <= CLIENT_ARGUMENT_MAX) {
+        client_add_argument(target, name, token);
+        return;
+    }
+    snprintf(size, sizeof(size), "%zu", strlen(token));
+    client_add_argument(target, size_name, size);
+    text_add(body, token);
+}
+
+/* Returns false without memory. */
+static bool send_request(const struct ask *ask, bool knows_limit, struct client *client)
+{
+    struct text target = {0};
+    struct text body = {0};
+    bool has_memory;
+
+    add_target(ask, knows_limit, &target);
+    add_token("seen", "seen_size", ask->seen, &target, &body);
+    add_token("context", "context_size", ask->context, &target, &body);
+    if (body.data)
+        text_add_bytes(&body, ask->body, ask->size);
+    has_memory = !target.failed && !body.failed;
+    /* Ignore errors here: the node may have answered before it read everything. */
+    if (has_memory)
+        client_send(client, ask->method, target.data, ask->plain, body.data ? body.data : ask->body,
+                    body.data ? body.size : ask->size);
+    text_clear(&target);
+    text_clear(&body);
+    return has_memory;
+}
+
+/* Prints the error that an answer contains. */
+static void complain_of_answer(const char *data, size_t size, int status)
+{
+    struct text message = {0};
+
+    if (json_read_error(data, size, &message) && !message.failed)
+        complain("%s%s",
+                 (status == 400 && strstr(message.data, " is not known; nothing was done")) ||
+                         (status == 404 && strstr(message.data, "there is nothing at this path"))
+                     ? "the node is older than this command, so upgrade it: "
+                     : "",
+                 message.data);
+    else
+        complain("the node refused, and did not say why (HTTP status %d); look at its log", status);
+    text_clear(&message);
+}
+
+/* The tries of one request. */
+struct tries {
+    uint64_t start_ms;
+    unsigned hangups;
+    bool has_told;
+    bool has_dropped_limit;
+    bool goes_on; /* The last one did nothing, and there is time for another. */
+};
+
+/* Prints why there was no answer, or only a part of it. If a node ends before it has answered, its
+ * files or its next process can answer instead. */
+static enum exit_code complain_of_silence(const struct ask *ask, const struct client *client,
+                                          const char *path, int error, bool begun,
+                                          struct tries *tries)
+{
+    const char *next = ask->unsure ? ask->unsure
+                       : begun     ? "what was printed is not complete"
+                                   : "look at its log, and ask again";
+
+    tries->goes_on =
+        ask->files && !begun && error == HTTP_ERR_CUT && tries->hangups++ < HANGUPS_MAX;
+    if (tries->goes_on)
+        return EXIT_INPUT_OUTPUT;
+    /* A proxy cannot tell whether the node has had the request, so only a read counts as not made.
+     */
+    if (error == HTTP_ERR_AWAY && !ask->unsure) {
+        if (!ask->quiet && !ask->outlasts)
+            client_complain_of_stranger(client, path, error, "check that the node runs");
+        return EXIT_NO_NODE;
+    }
+    if (error == HTTP_ERR_MALFORMED || error == HTTP_ERR_AWAY || error == HTTP_ERR_FOREIGN) {
+        client_complain_of_stranger(client, path, error, next);
+        return EXIT_INPUT_OUTPUT;
+    }
+    if (ask->outlasts)
+        return EXIT_NO_NODE;
+    if (client->timed_out) {
+        if (ask->late)
+            complain("%s", ask->late);
+        else
+            complain("the node on %s does not answer; %s", path, next);
+        return EXIT_TIMED_OUT;
+    }
+    complain("the node on %s ended in the middle of its answer%s; %s", path,
+             ask->files && begun ? ", or the rest was pruned meanwhile" : "", next);
+    return EXIT_INPUT_OUTPUT;
+}
+
+/* Passes data to ask->take, ask->answer or output. */
+static enum exit_code take_answer(const struct ask *ask, struct output *output, const char *data,
+                                  size_t size)
+{
+    if (ask->take) {
+        output->closed = !ask->take(ask->taker, data, size);
+        return EXIT_OK;
+    }
+    if (!ask->answer)
+        return output_write(output, data, size);
+    text_add_bytes(ask->answer, data, size);
+    if (!ask->answer->failed)
+        return EXIT_OK;
+    complain("no memory for the answer; free some and try again");
+    return EXIT_MEMORY;
+}
+
+/* Reads the body of an answer. */
+static enum exit_code copy_answer(const struct ask *ask, struct client *client, const char *path,
+                                  struct tries *tries)
+{
+    char *block = malloc(BLOCK_SIZE);
+    struct output output = {0};
+    enum exit_code code = EXIT_OK;
+    bool begun = false;
+    int count;
+
+    if (!block) {
+        complain("no memory for the answer; free some and try again");
+        return output_finish(&output, EXIT_MEMORY);
+    }
+    if (ask->out)
+        code = output_create(ask->out, &output);
+    while (code == EXIT_OK && !output.closed) {
+        count = client_body(client, block, BLOCK_SIZE);
+        if (count < 0)
+            code = complain_of_silence(ask, client, path, count, begun, tries);
+        if (count <= 0)
+            break;
+        begun = true;
+        code = take_answer(ask, &output, block, (size_t)count);
+    }
+    free(block);
+    return output_finish(&output, code);
+}
+
+static enum exit_code read_error(const struct ask *ask, struct client *client, const char *path,
+                                 const struct http_head *head, struct tries *tries)
+{
+    struct text body = {0};
+    char block[4096];
+    int count;
+
+    while ((count = client_body(client, block, sizeof(block))) > 0 && body.size < ERROR_SIZE_MAX)
+        text_add_bytes(&body, block, (size_t)count);
+    if (count < 0) {
+        text_clear(&body);
+        return complain_of_silence(ask, client, path, count, false, tries);
+    }
+    complain_of_answer(body.data ? body.data : "", body.size, head->status);
+    text_clear(&body);
+    return head->exit_code > 0 ? (enum exit_code)head->exit_code : EXIT_NO;
+}
+
+/* Asks the node why it does not write events yet. Returns false if it does, or
+ * if it does not answer. */
+static bool read_wait(const struct directory *directory, struct text *ret_text)
+{
+    struct client client;
+    struct http_head head;
+    char block[512];
+    int count;
+
+    if (client_connect(directory, &client) != EXIT_OK)
+        return false;
+    client_send(&client, "GET", "/v1/start", true, NULL, 0);
+    if (client_head(&client, &head) == 0 && head.status == 200)
+        while ((count = client_body(&client, block, sizeof(block))) > 0)
+            text_add_bytes(ret_text, block, (size_t)count);
+    client_close(&client);
+    if (ret_text->failed || ret_text->size == 0)
+        return false;
+    ret_text->data[--ret_text->size] = '\0'; /* Remove the newline. */
+    return strncmp(ret_text->data, "ready", 5) != 0;
+}
+
+static bool lacks_values(const struct directory *directory)
+{
+    struct client client;
+    struct http_head head;
+    bool lacks;
+
+    if (client_connect(directory, &client) != EXIT_OK)
+        return false;
+    client_send(&client, "GET", "/v1/value?key=-", false, NULL, 0);
+    lacks =
+        client_head(&client, &head) == 0 && head.status == 200 && !head.is_complete && *head.notice;
+    client_close(&client);
+    return lacks;
+}
+
+/* While there is no answer, prints what the node waits for. Prints each reason once. */
+static void tell_wait(const struct ask *ask, struct client *client,
+                      const struct directory *directory)
+{
+    size_t told_size = 0;
+    char told[16] = "";
+
+    while (!client_answers_within(client, WONDER_MS)) {
+        struct text wait = {0};
+        bool waits = read_wait(directory, &wait);
+
+        if (waits && (told_size == 0 || strncmp(wait.data, told, told_size) != 0)) {
+            told_size = strcspn(wait.data, ":"); /* The word before it is for programs. */
+            complain("the write waits, because the node has just started%s", wait.data + told_size);
+            told_size = told_size < sizeof(told) ? told_size : sizeof(told);
+            memcpy(told, wait.data, told_size);
+        }
+        if (!waits && wait.size > 0 && ask->is_conditional && lacks_values(directory))
+            remark("the write waits until the node has the values that its condition needs");
+        text_clear(&wait);
+        if (!waits)
+            return;
+    }
+}
+
+/* Whether to repeat a request after this answer. Says once why it takes long. */
+static bool tries_again(const struct ask *ask, struct client *client, const struct http_head *head,
+                        struct tries *tries)
+{
+    uint64_t passed_ms = now_ms() - tries->start_ms;
+    struct text reason = {0};
+    char block[512];
+    int count;
+
+    /* A node of 0.5.0 does not wait for its values, and refuses a limit for that wait. */
+    if (head->status == 400 && ask->is_conditional && ask->has_limit && !tries->has_dropped_limit)
+        return tries->has_dropped_limit = true;
+    if (head->status != 503 || head->exit_code != EXIT_TIMED_OUT || ask->whole ||
+        passed_ms + RETRY_WAIT_MS > ask->retry_ms)
+        return false;
+    count = client_body(client, block, sizeof(block));
+    if (!tries->has_told && passed_ms >= WONDER_MS && count > 0 &&
+        json_read_error(block, (size_t)count, &reason) && !reason.failed) {
+        complain("%.*s; this waits up to %g s", (int)strcspn(reason.data, ";"), reason.data,
+                 ask->retry_ms / 1000.0);
+        tries->has_told = true;
+    }
+    text_clear(&reason);
+    return true;
+}
+
+/* A view of 0.4.0 obeys the argument without saying so, and one of 0.3.0 says that it does not. */
+static bool has_ignored_complete(const struct ask *ask, const struct http_head *head)
+{
+    return (ask->wants_complete && !ask->is_conditional && !head->is_complete) ||
+           strstr(head->notice, "the argument complete is not known");
+}
+
+/* A verb that asks many times shows a notice only once. */
+static void tell_notice(const char notice[HTTP_NOTICE_SIZE])
+{
+    static char last[HTTP_NOTICE_SIZE];
+
+    if (!*notice || strcmp(notice, last) == 0)
+        return;
+    remark(notice);
+    memcpy(last, notice, strlen(notice) + 1);
+}
+
+/* A question that a node answers at once may still get the usual minute. The user learns why. */
+static void tell_of_silence(const struct ask *ask, struct client *client, const char *path)
+{
+    enum { SILENCE_MS = 4000 };
+
+    if (strcmp(ask->method, "GET") == 0 && client->patience_ms == 0 && !client->until_ms &&
+        !ask->quiet && !ask->outlasts && !ask->seen && !ask->out &&
+        !client_answers_within(client, SILENCE_MS))
+        complain("the node on %s has not answered for %d s; it may be frozen, or wait for its "
+                 "disk; this waits on, and gives up after a minute of silence",
+                 path, SILENCE_MS / 1000);
+}
+
+static enum exit_code ask_node(const struct ask *ask, struct client *client,
+                               const struct directory *directory, struct tries *tries)
+{
+    struct http_head head;
+    enum exit_code code;
+    int error;
+
+    if (!send_request(ask, !tries->has_dropped_limit, client)) {
+        complain("no memory to ask with; free some and try again");
+        return EXIT_MEMORY;
+    }
+    if (ask->writes)
+        tell_wait(ask, client, directory);
+    tell_of_silence(ask, client, directory->path);
+    error = client_head(client, &head);
+    if (error < 0)
+        return complain_of_silence(ask, client, directory->path, error, false, tries);
+    if (ask->status)
+        *ask->status = head.status;
+    tries->goes_on = tries_again(ask, client, &head, tries);
+    if (tries->goes_on ||
+        (ask->reconnect && reconnect_outlasts(ask->reconnect, directory->path, head.status)))
+        return EXIT_TIMED_OUT;
+    if (head.status != 200 && !ask->whole)
+        return read_error(ask, client, directory->path, &head, tries);
+    if (has_ignored_complete(ask, &head)) {
+        complain("the node on %s is too old for --complete; start it with this version",
+                 directory->path);
+        return EXIT_NO;
+    }
+    tell_notice(head.notice);
+    code = copy_answer(ask, client, directory->path, tries);
+    if (code == EXIT_OK && head.status != 200)
+        code = head.exit_code > 0 ? (enum exit_code)head.exit_code : EXIT_NO;
+    if (code == EXIT_OK && ask->ends)
+        code = client_wait_end(client, directory);
+    return code;
+}
+
+/* Writes a response of our own api to ask->answer, to a file, or to standard output. */
+static enum exit_code write_response(const struct ask *ask, const struct api_response *response)
+{
+    struct output output = {0};
+    enum exit_code code = EXIT_OK;
+    char *block;
+    int count;
+
+    if (response->status != 200) {
+        complain_of_answer(response->body.data ? response->body.data : "", response->body.size,
+                           response->status);
+        return response->exit_code;
+    }
+    if (response->notice.size > 0)
+        remark(response->notice.data);
+    if (ask->out)
+        code = output_create(ask->out, &output);
+    if (!response->stream) {
+        if (code == EXIT_OK)
+            code = take_answer(ask, &output, response->body.data ? response->body.data : "",
+                               response->body.size);
+        return output_finish(&output, code);
+    }
+    block = malloc(BLOCK_SIZE);
+    if (!block) {
+        complain("no memory for the answer; free some and try again");
+        return EXIT_MEMORY;
+    }
+    while (code == EXIT_OK && !output.closed) {
+        do
+            count = api_stream_read(response->stream, block, BLOCK_SIZE);
+        while (count == API_STREAM_AGAIN);
+        if (count < 0) {
+            complain("%s; what was printed is not complete: run `gossip verify`",
+                     gossip_strerror(count));
+            code = exit_for(count);
+        }
+        if (count <= 0)
+            break;
+        code = take_answer(ask, &output, block, (size_t)count);
+    }
+    free(block);
+    return output_finish(&output, code);
+}
+
+/* directory is NULL for a backup. */
+static enum exit_code ask_files(const struct ask *ask, const struct directory *directory,
+                                struct files *files)
+{
+    bool has_cluster_key =
+        directory && faccessat(directory->descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0;
+    struct api_argument arguments[ASK_ARGUMENTS_MAX + 2] = {
+        {"colour", wants_colour(ask) ? "1" : "0", 1}};
+    size_t count = 1;
+    struct node_home home = {0};
+    struct api *api;
+    struct api_response response;
+    enum exit_code code;
+
+    for (size_t i = 0; i < ASK_ARGUMENTS_MAX && ask->arguments[i].name; i++)
+        arguments[count++] = (struct api_argument){ask->arguments[i].name, ask->arguments[i].value,
+                                                   strlen(ask->arguments[i].value)};
+    if (ask->wants_complete)
+        arguments[count++] = (struct api_argument){"complete", "1", 1};
+    if (directory)
+        home = (struct node_home){directory->path, directory->descriptor};
+    if (api_create(
+            &(struct api_options){.gossip = files->gossip,
+                                  .identity = files->identity,
+                                  .home = directory ? &home : NULL,
+                                  .has_not_joined = !has_cluster_key && host_is_new(files->gossip)},
+            &api) < 0) {
+        complain("no memory to open the node's files; free some and try again");
+        return EXIT_MEMORY;
+    }
+    api_handle(api,
+               &(struct api_request){.method = ask->method,
+                                     .path = ask->path,
+                                     .arguments = arguments,
+                                     .argument_count = count,
+                                     .plain = ask->plain},
+               &response);
+    code = write_response(ask, &response);
+    api_response_clear(&response);
+    api_destroy(api);
+    return code;
+}
+
+#define LINK_SERVER "; if it is a program with libgossip, link libgossip-server instead"
+
+/* Its paths would make the frame of its caller too large. */
+__attribute__((noinline)) static void complain_of_no_socket(const struct directory *directory)
+{
+    struct file_path lock = directory_path(directory, DIRECTORY_STORE ".lock");
+    const char *path = directory->path;
+    long pid;
+
+    if (remote_is_url(path))
+        remote_complain_of_absence(path);
+    else if (node_files_are_shared(directory->descriptor))
+        complain("no node is running on %s; wait for it: `gossip wait --dir %s up`", path,
+                 shell_word(path).text);
+    else if (node_files_have_only_socket(directory->descriptor))
+        complain(ONLY_SOCKET, path);
+    else if (lock_find_holder(lock.text, &pid))
+        complain("process %ld has %s open and serves no socket; if it is just starting, or if its "
+                 "socket was removed, run "
+                 "`gossip wait --dir %s up`" LINK_SERVER,
+                 pid, path, shell_word(path).text);
+    else
+        complain("no node is running on %s; %s, or if it is just starting, wait "
+                 "for it: `gossip wait --dir %s up`",
+                 path, service_start_step(path), shell_word(path).text);
+}
+
+static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)
+{
+    struct complaint locked;
+    struct directory directory;
+    struct client client;
+    struct files files;
+    enum exit_code code = client_locate(
+        path, ask->files || ask->quiet ? EXIT_CONFIGURATION : EXIT_NO_NODE, &directory);
+
+    if (code != EXIT_OK)
+        return code;
+    for (int i = 0; i < LOCKED_TRIES; i++) {
+        code = client_connect(&directory, &client);
+        if (code == EXIT_OK) {
+            client.patience_ms = ask->received_by > 0 || ask->wants_complete
+                                     ? (int)ask->retry_ms + PATIENCE_MS
+                                     : ask->patience_ms;
+            /* Reading events can take long, and so can the arrival of a node's values. */
+            client.lives = ask->files || ask->is_conditional || (ask->outlasts && !ask->until_ms)
+                               ? &directory
+                               : NULL;
+            client.until_ms = ask->until_ms;
+            code = ask_node(ask, &client, &directory, tries);
+            client_close(&client);
+            break;
+        }
+        if (code != EXIT_NO_NODE)
+            break;
+        if (!ask->files && (ask->quiet || ask->outlasts))
+            break;
+        if (!ask->files || remote_is_url(path) || node_files_are_shared(directory.descriptor)) {
+            complain_of_no_socket(&directory);
+            break;
+        }
+        code = files_open(&directory, &locked, &files);
+        if (code == EXIT_OK) {
+            code = ask_files(ask, &directory, &files);
+            files_close(&files);
+            break;
+        }
+        if (code != EXIT_LOCKED)
+            break;
+        if (i + 1 == LOCKED_TRIES)
+            complain("%s" LINK_SERVER, locked.text);
+        else
+            nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
+    }
+    directory_close(&directory);
+    return code;
+}
+
+static enum exit_code ask_backup(void *context, struct files *files)
+{
+    return ask_files(*(const struct ask **)context, NULL, files);
+}
+
+enum exit_code ask(const struct ask *ask, const char *path)
+{
+    struct tries tries = {.start_ms = now_ms()};
+    enum exit_code code =
+        ask->backup ? files_use_backup(ask->backup, ask_backup, &ask) : ask_once(ask, path, &tries);
+
+    while (tries.goes_on) {
+        tries.goes_on = false;
+        nanosleep(&(struct timespec){.tv_nsec = RETRY_WAIT_MS * 1000000L}, NULL);
+        code = ask_once(ask, path, &tries);
+    }
+    return code;
+}
+
+enum exit_code ask_with_cluster_key(const struct ask *question, const char *path,
+                                    const char *key_path)
+{
+    char key[GOSSIP_IDENTITY_TEXT_MAX];
+    struct ask with_key = *question;
+    enum exit_code code = directory_cluster_text(path, key_path, key);
+
+    with_key.body = key;
+    with_key.size = strlen(key);
+    if (code == EXIT_OK)
+        code = ask(&with_key, path);
+    gossip_wipe(key, sizeof(key));
+    return code;
+}
+
+/* Since 0.3.0 this path exists, so another method than GET gets 405, and not 404. */
+enum exit_code ask_check_option(const char *path, const char *option)
+{
+    struct text answer = {0};
+    int status = 0;
+    enum exit_code code = ask(&(struct ask){.method = "OPTIONS",
+                                            .path = "/v1/openapi.json",
+                                            .whole = true,
+                                            .answer = &answer,
+                                            .status = &status},
+                              path);
+
+    if (status == 404)
+        complain("the node on %s is too old for %s; nothing was written; start it with this "
+                 "version",
+                 path, option);
+    else if (status != 405 && status != 0)
+        complain_of_answer(answer.data ? answer.data : "", answer.size, status);
+    text_clear(&answer);
+    return status == 405 ? EXIT_OK : status == 404 || code == EXIT_OK ? EXIT_NO : code;
+}

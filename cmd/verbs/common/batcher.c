@@ -1,0 +1,251 @@
+#include "cmd/verbs/common/batcher.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/base/allocate.h"
+
+/* Escapes can double the bytes of keys and values, and each line has a few more. */
+enum { BYTES_MAX = API_BODY_MAX / 2 - 32 * BATCHER_ROWS_MAX };
+
+#define DOT     "\"dot\":\""
+#define WRITTEN "{" DOT
+#define UNMET   "{\"error\":\"" BATCH_UNMET
+
+bool shared_prefix_note(struct shared_prefix *prefix, const char *key)
+{
+    size_t size = 0;
+
+    if (!prefix->has_key) {
+        snprintf(prefix->text, sizeof(prefix->text), "%s", key);
+        prefix->has_key = true;
+        return true;
+    }
+    while (prefix->text[size] && prefix->text[size] == key[size])
+        size++;
+    if (!prefix->text[size])
+        return false;
+    prefix->text[size] = '\0';
+    return true;
+}
+
+struct batch_row batcher_row_of(const struct json_values *values, size_t index)
+{
+    if (values->count == 0)
+        return (struct batch_row){.key = values->key, .deletes = true};
+    return (struct batch_row){.key = values->key,
+                              .data = (const char *)values->items[index].data,
+                              .size = values->items[index].size,
+                              .ttl_ms = values->items[index].ttl_ms};
+}
+
+static bool begins(const char *line, const char *start)
+{
+    return strncmp(line, start, strlen(start)) == 0;
+}
+
+static bool is_plain_put(const struct batch_row *row)
+{
+    return !row->deletes && !row->context && row->condition == GOSSIP_ALWAYS;
+}
+
+/* An error that names an event says that it is written all the same. */
+static void take_unconfirmed(struct batcher *batcher, const struct batcher_item *item,
+                             const char *line)
+{
+    const char *member = strstr(line, DOT);
+    char *dot;
+
+    if (!member)
+        return;
+    dot = room_copy(member + strlen(DOT), strcspn(member + strlen(DOT), "\""));
+    batcher->written++;
+    /* The request has failed already, so a further error changes nothing. */
+    (void)batcher->take(batcher->taker, &(struct batcher_result){
+                                            .key = item->row.key, .tag = item->tag, .dot = dot});
+    free(dot);
+}
+
+/* Takes the line that answers a row. code is that of the whole request. */
+static enum exit_code take_line(struct batcher *batcher, const struct batcher_item *item,
+                                const char *line, enum exit_code code)
+{
+    struct batcher_result result = {.key = item->row.key, .tag = item->tag, .json = line};
+    struct text text = {0};
+
+    if (begins(line, WRITTEN) && strchr(line, '}')) {
+        text_add_bytes(&text, line + strlen(WRITTEN), strcspn(line + strlen(WRITTEN), "\""));
+        result.dot = room_text(&text);
+        batcher->written++;
+    }
+    if (result.dot || (begins(line, UNMET) && item->row.condition != GOSSIP_ALWAYS)) {
+        code = batcher->take(batcher->taker, &result);
+    } else if (code != EXIT_OK && json_read_error(line, strlen(line), &text)) {
+        complain("%s", room_text(&text));
+        take_unconfirmed(batcher, item, line);
+    } else {
+        complain("cannot read the answer of the node on %s; %s", batcher->directory,
+                 batcher->question.unsure);
+        code = EXIT_INPUT_OUTPUT;
+    }
+    text_clear(&text);
+    return code;
+}
+
+/* ret_answer stays empty if the request has failed and ask() has said why. */
+static enum exit_code request(struct batcher *batcher, struct ask *question,
+                              struct text *ret_answer)
+{
+    batcher->status = 0;
+    question->status = &batcher->status;
+    question->answer = ret_answer;
+    return ask(question, batcher->directory);
+}
+
+static enum exit_code send_alone(struct batcher *batcher, const struct batcher_item *item,
+                                 uint64_t received_by)
+{
+    const struct batch_row *row = &item->row;
+    struct ask question = batcher->question;
+    struct text answer = {0};
+    enum exit_code code;
+
+    question.method = row->deletes ? "DELETE" : "PUT";
+    question.path = "/v1/value";
+    question.body = row->data;
+    question.size = row->size;
+    question.context = row->context;
+    question.received_by = received_by;
+    question.is_conditional = row->condition != GOSSIP_ALWAYS;
+    question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
+    ask_add(&question, "key", row->key);
+    ask_add_number(&question, "ttl_ms", row->ttl_ms);
+    if (row->condition != GOSSIP_ALWAYS)
+        ask_add(&question, "if", row->context ? "unchanged" : "absent");
+    batcher->failed_tag = item->tag;
+    code = request(batcher, &question, &answer);
+    if (answer.size > 0)
+        answer.data[strcspn(answer.data, "\n")] = '\0';
+    if (answer.size > 0 || code == EXIT_OK)
+        code = take_line(batcher, item, room_text(&answer), code);
+    text_clear(&answer);
+    return code;
+}
+
+static enum exit_code request_batch(struct batcher *batcher, struct text *ret_answer)
+{
+    struct ask question = batcher->question;
+    struct text body = {0};
+    bool has_only_puts = true;
+    enum exit_code code;
+
+    for (size_t i = 0; i < batcher->count; i++) {
+        struct batch_row row = batcher->items[i].row;
+
+        /* While nobody else writes the key, this condition does what a context alone would do. */
+        if (row.context)
+            row.condition = GOSSIP_IF_UNCHANGED;
+        has_only_puts = has_only_puts && is_plain_put(&row);
+        batch_add_row(&body, &row);
+    }
+    question.method = "PUT";
+    question.path = "/v1/values";
+    question.body = room_text(&body);
+    question.size = body.size;
+    question.whole = true;
+    question.is_conditional = !has_only_puts;
+    ask_add_number(&question, "deletes", !has_only_puts);
+    ask_add_number(&question, "conditions", !has_only_puts);
+    batcher->failed_tag = batcher->items[0].tag;
+    code = request(batcher, &question, ret_answer);
+    text_clear(&body);
+    return code;
+}
+
+/* Takes a line for each row. Only the rows that must be repeated alone still wait afterwards. */
+static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit_code of_request)
+{
+    enum exit_code code = EXIT_OK;
+    bool is_taken = true;
+    size_t left = 0;
+
+    for (size_t i = 0; i < batcher->count; i++) {
+        const struct batcher_item *item = &batcher->items[i];
+        const char *line = lines ? strsep(&lines, "\n") : "";
+
+        if (begins(line, UNMET) && item->row.condition == GOSSIP_ALWAYS) {
+            batcher->items[left++] = *item;
+        } else if (code == EXIT_OK) {
+            batcher->failed_tag = item->tag;
+            code = take_line(batcher, item, line, of_request);
+            is_taken = code == EXIT_OK || !begins(line, WRITTEN);
+        } else if (begins(line, WRITTEN)) {
+            batcher->has_gone_on = true;
+            is_taken = is_taken && take_line(batcher, item, line, of_request) == EXIT_OK;
+        }
+    }
+    batcher->count = left;
+    return code;
+}
+
+enum exit_code batcher_flush(struct batcher *batcher)
+{
+    struct text answer = {0};
+    enum exit_code code;
+    bool is_too_old;
+
+    if (batcher->count == 0)
+        return EXIT_OK;
+    code = request_batch(batcher, &answer);
+    is_too_old = batcher->status == 404 ||
+                 (batcher->status == 400 && strstr(room_text(&answer), "deletes is not known"));
+    batcher->takes_only_puts = batcher->takes_only_puts || is_too_old;
+    /* One value that is too large fails the whole batch, but the rows before it are to be written.
+     */
+    if (is_too_old || batcher->status == 413)
+        code = EXIT_OK;
+    else if (answer.size > 0 || code == EXIT_OK)
+        code = take_lines(batcher, answer.data, code);
+    for (size_t i = 0; i < batcher->count && code == EXIT_OK; i++)
+        code = send_alone(batcher, &batcher->items[i], 0);
+    batcher->count = batcher->bytes = 0;
+    text_clear(&answer);
+    return code;
+}
+
+enum exit_code batcher_send(struct batcher *batcher, const struct batch_row *row, uint64_t tag,
+                            uint64_t received_by)
+{
+    enum exit_code code = batcher_flush(batcher);
+
+    shared_prefix_note(&batcher->prefix, row->key);
+    return code == EXIT_OK ? send_alone(batcher, &(struct batcher_item){*row, tag}, received_by)
+                           : code;
+}
+
+enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag)
+{
+    size_t bytes = strlen(row->key) + row->size + (row->context ? strlen(row->context) : 0);
+    enum exit_code code = EXIT_OK;
+
+    if (bytes > BYTES_MAX || batcher->is_unbatched ||
+        (batcher->takes_only_puts && !is_plain_put(row)))
+        return batcher_send(batcher, row, tag, 0);
+    if (batcher->count == BATCHER_ROWS_MAX || batcher->bytes + bytes > BYTES_MAX)
+        code = batcher_flush(batcher);
+    if (code != EXIT_OK)
+        return code;
+    *ROOM_ADD(batcher->items, batcher->count, batcher->capacity) = (struct batcher_item){*row, tag};
+    batcher->bytes += bytes;
+    /* A node goes on after a forbidden key, so a key that may be one must end its batch. */
+    return shared_prefix_note(&batcher->prefix, row->key) ? batcher_flush(batcher) : EXIT_OK;
+}
+
+void batcher_clear(struct batcher *batcher)
+{
+    free(batcher->items);
+    batcher->items = NULL;
+    batcher->count = batcher->capacity = batcher->bytes = 0;
+}

@@ -1,0 +1,120 @@
+#include "cmd/verbs/common/keyed.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/base/output.h"
+#include "gossip/format/frame.h"
+
+void keyed_read_prefix(struct command_line *line, void *field)
+{
+    if (keyed_check_prefix(line, line->value))
+        option_read_text(line, field);
+}
+
+bool keyed_check_prefix(struct command_line *line, const char *prefix)
+{
+    if (strlen(prefix) > GOSSIP_VALUE_KEY_MAX)
+        command_line_refuse(line, "a key has at most %d bytes, and \"%.20s...\" has %zu",
+                            GOSSIP_VALUE_KEY_MAX, prefix, strlen(prefix));
+    return !line->ended;
+}
+
+bool keyed_check(struct command_line *line, const char *key)
+{
+    if (!*key)
+        command_line_refuse(line, "the key is empty");
+    else if (keyed_check_prefix(line, key) && !key_is_valid(key, strlen(key)))
+        command_line_refuse(line, "the key \"%s\" is not UTF-8", key);
+    return !line->ended;
+}
+
+static enum exit_code complain_of_answer(const char *directory)
+{
+    complain("cannot read the answer of the node on %s; check its version, and free some memory",
+             directory);
+    return EXIT_INPUT_OUTPUT;
+}
+
+enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
+                         struct text *ret_answer, struct json_values *ret_values)
+{
+    enum exit_code code;
+
+    question.method = "GET";
+    question.path = "/v1/value";
+    question.answer = ret_answer;
+    ask_add(&question, "key", key);
+    code = ask(&question, directory);
+    if (code != EXIT_OK || json_read_values(ret_answer->data, ret_answer->size, ret_values))
+        return code;
+    return complain_of_answer(directory);
+}
+
+struct lines {
+    keyed_line_taker *take;
+    void *taker;
+    struct text line;
+    bool is_unreadable;
+};
+
+static bool take_block(void *taker, const char *data, size_t size)
+{
+    struct lines *lines = taker;
+
+    for (const char *end; !lines->is_unreadable && (end = memchr(data, '\n', size)) != NULL;
+         data = end + 1) {
+        text_add_bytes(&lines->line, data, (size_t)(end - data));
+        lines->is_unreadable =
+            lines->line.failed || !lines->take(lines->taker, lines->line.data, lines->line.size);
+        lines->line.size = 0;
+        size -= (size_t)(end + 1 - data);
+    }
+    text_add_bytes(&lines->line, data, size);
+    return !lines->is_unreadable;
+}
+
+enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
+                               void *taker)
+{
+    struct lines lines = {.take = take, .taker = taker};
+    enum exit_code code;
+
+    question.take = take_block;
+    question.taker = &lines;
+    code = ask(&question, directory);
+    text_clear(&lines.line);
+    return code == EXIT_OK && lines.is_unreadable ? complain_of_answer(directory) : code;
+}
+
+enum exit_code keyed_complain_of_none(const char *key)
+{
+    struct text name = {0};
+
+    text_add_quoted(&name, key);
+    complain("%s has no value at this node; `gossip keys` lists the keys that have one",
+             name.failed ? "the key" : name.data);
+    text_clear(&name);
+    return EXIT_NO;
+}
+
+enum exit_code keyed_print_value(const void *data, size_t size)
+{
+    const char *bytes = data;
+    struct text text = {0};
+    size_t start = 0;
+
+    if (size == 0 || !isatty(STDOUT_FILENO))
+        return output_write(&(struct output){0}, data, size);
+    for (size_t i = 0; i < size; i++) {
+        if (bytes[i] != '\n' && bytes[i] != '\t')
+            continue;
+        text_add_escaped(&text, bytes + start, i - start, TEXT_ESCAPE_SCRIPT);
+        text_add_bytes(&text, bytes + i, 1);
+        start = i + 1;
+    }
+    text_add_escaped(&text, bytes + start, size - start, TEXT_ESCAPE_SCRIPT);
+    if (bytes[size - 1] != '\n')
+        text_add(&text, "\n");
+    return output_print(&text);
+}

@@ -1,0 +1,42 @@
+/*
+ * What the verbs for values share.
+ */
+#ifndef CMD_KEYED_H
+#define CMD_KEYED_H
+
+#include "cmd/answers/json.h"
+#include "cmd/args/command.h"
+#include "cmd/verbs/common/ask.h"
+
+/* The option --timeout, for a struct whose field question is a struct ask. */
+#define KEYED_TIMEOUT_OPTION(type, what)                                                           \
+    {                                                                                              \
+        .name = "timeout", .value = "TIME", ASK_TIMEOUT(type),                                     \
+        .text = "how long to wait while " what " (default 10s)"                                    \
+    }
+
+/* Reads an option whose value is the start of a key. */
+option_reader keyed_read_prefix;
+
+/* Check a key, or the start of one. If it is not valid, they set line->ended and return false. */
+bool keyed_check(struct command_line *line, const char *key);
+bool keyed_check_prefix(struct command_line *line, const char *prefix);
+
+/* Asks for the values of key; question has what else the request needs. ret_answer gets them as
+ * JSON. Clear both results in any case. */
+enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
+                         struct text *ret_answer, struct json_values *ret_values);
+
+/* Asks, and passes each line of the answer to take, without its newline. take returns false if it
+ * cannot read the line, which is then an error. */
+typedef bool keyed_line_taker(void *taker, const char *line, size_t size);
+enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
+                               void *taker);
+
+/* Says that key has no value. Returns EXIT_NO. */
+enum exit_code keyed_complain_of_none(const char *key);
+
+/* Prints a value byte for byte; on a terminal, as escaped lines. */
+enum exit_code keyed_print_value(const void *data, size_t size);
+
+#endif

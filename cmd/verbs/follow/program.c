@@ -1,0 +1,278 @@
+#include "cmd/verbs/follow/program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cmd/base/child.h"
+#include "cmd/base/now.h"
+#include "cmd/base/signals.h"
+
+enum {
+    PAUSE_MS = 1000,
+    PAUSE_MAX_MS = 60000,
+    /* Linux starts no program with a variable of 128 KiB. Only a clock or a cursor can be that
+       long. */
+    VARIABLE_MAX = 100000,
+};
+
+/* As the first process of a container, we inherit the processes that the program leaves behind.
+ * While no program runs, the system is to clear them away. During a run we need an exit code. */
+static void leave_children_to_system(bool leaves)
+{
+    sigaction(SIGCHLD,
+              &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = leaves ? SA_NOCLDWAIT : 0},
+              NULL);
+    while (leaves && waitpid(-1, NULL, WNOHANG) > 0)
+        continue;
+}
+
+/* Like waitpid() without a wait, but it also clears other children away. */
+static pid_t look_at_children(pid_t pid, int *ret_status)
+{
+    pid_t changed;
+    int status;
+
+    do
+        changed = waitpid(-1, &status, WNOHANG | WUNTRACED);
+    while (changed > 0 && changed != pid);
+    if (changed > 0)
+        *ret_status = status;
+    return changed;
+}
+
+void program_prepare(struct program *program, const char *verb, const char *directory)
+{
+    sigset_t signals;
+
+    program->verb = verb;
+    program->directory = directory;
+    leave_children_to_system(true);
+    child_signals(&signals);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+}
+
+bool program_set(const char *name, const char *value)
+{
+    return (*value && strlen(value) < VARIABLE_MAX ? setenv(name, value, 1) : unsetenv(name)) == 0;
+}
+
+bool program_set_number(const char *name, uint64_t number)
+{
+    char digits[24];
+
+    snprintf(digits, sizeof(digits), "%" PRIu64, number);
+    return program_set(name, digits);
+}
+
+/* The input is a file, so the program need not read it. */
+static bool set_input(const char *data, size_t size)
+{
+    int file = memfd_create("input", 0);
+
+    if (file < 0)
+        return false;
+    for (size_t done = 0; done < size;) {
+        ssize_t count = pwrite(file, data + done, size - done, (off_t)done);
+
+        if (count < 0)
+            return false;
+        done += (size_t)count;
+    }
+    return file == STDIN_FILENO || (dup2(file, STDIN_FILENO) >= 0 && close(file) == 0);
+}
+
+/* If the program cannot be started, writes errno to report. */
+static void be_program(const struct program *program, const struct program_job *job, int report)
+{
+    char directory[PATH_MAX]; /* The program may change its working directory. */
+    int error;
+
+    setpgid(0, 0); /* So that it and its children get each signal once, from wait_for(). */
+    signal(SIGPIPE, SIG_DFL);
+    signal(SIGXFSZ, SIG_DFL);
+    prctl(PR_SET_PDEATHSIG, SIGTERM); /* The verb's next process runs the same job again. */
+    sigprocmask(SIG_SETMASK, &program->mask, NULL);
+    if (program_set("GOSSIP_DIR",
+                    realpath(program->directory, directory) ? directory : program->directory) &&
+        program_set_number("GOSSIP_TRY", job->failures + 1) && job->prepare(job->context) &&
+        set_input(job->input, job->input_size))
+        execvp(program->words[0], program->words);
+    error = errno;
+    _exit(write(report, &error, sizeof(error)) < 0 ? 126 : 127);
+}
+
+/* The program's process group, and the terminal if the program has asked for it. */
+struct group {
+    pid_t pid;
+    int terminal;
+    bool has_terminal;
+};
+
+static void take_terminal(struct group *group)
+{
+    if (group->has_terminal)
+        tcsetpgrp(group->terminal, getpgrp());
+    group->has_terminal = false;
+}
+
+/* Stops this process with a signal that it blocks, until the shell continues it. */
+static void stop_self(int number)
+{
+    sigset_t signals;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, number);
+    raise(number);
+    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+}
+
+/* Does what a shell would do for a program that was stopped with this signal. */
+static void see_stop(const char *verb, struct group *group, int number)
+{
+    if (number == SIGTSTP) {
+        take_terminal(group);
+        stop_self(SIGTSTP);
+        kill(-group->pid, SIGCONT);
+    }
+    if (number != SIGTTIN && number != SIGTTOU)
+        return;
+    if (group->terminal < 0)
+        group->terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
+    if (tcgetpgrp(group->terminal) != getpgrp()) {
+        complain("%s: the command waits for the terminal; bring %s to the foreground", verb, verb);
+        stop_self(SIGTTOU);
+    }
+    group->has_terminal =
+        tcgetpgrp(group->terminal) == getpgrp() && tcsetpgrp(group->terminal, group->pid) == 0;
+    if (group->has_terminal)
+        kill(-group->pid, SIGCONT);
+}
+
+/* Passes the first signal on, and kills the program at the second. */
+static int wait_for(struct program *program, pid_t pid)
+{
+    struct group group = {.pid = pid, .terminal = -1};
+    sigset_t signals;
+    sigset_t before;
+    int status = -1;
+    pid_t changed;
+
+    setpgid(pid, pid); /* The child may not have run yet. */
+    child_signals(&signals);
+    sigaddset(&signals, SIGTSTP);
+    sigaddset(&signals, SIGTTOU); /* Else taking the terminal back would stop us. */
+    sigprocmask(SIG_BLOCK, &signals, &before);
+    sigdelset(&signals, SIGTTOU);
+    while ((changed = look_at_children(pid, &status)) == 0 || (changed > 0 && WIFSTOPPED(status))) {
+        int number = changed > 0 ? SIGCHLD : sigwaitinfo(&signals, NULL);
+
+        if (changed > 0)
+            see_stop(program->verb, &group, WSTOPSIG(status));
+        if (number == SIGTSTP)
+            kill(-pid, SIGTSTP);
+        if (number < 0 || number == SIGCHLD || number == SIGTSTP)
+            continue;
+        kill(-pid, program->is_interrupted ? SIGKILL : number);
+        kill(-pid, SIGCONT);
+        program->is_interrupted = true;
+    }
+    /* Ctrl-C has reached only the program. */
+    if (group.has_terminal && child_code(status) == 128 + SIGINT)
+        program->is_interrupted = true;
+    take_terminal(&group);
+    if (group.terminal >= 0)
+        close(group.terminal);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return child_code(status);
+}
+
+/* Returns the program's exit code, or -1 if it could not be started: see errno. */
+static int run_once(struct program *program, const struct program_job *job)
+{
+    int report[2];
+    int code = -1;
+    int error = 0;
+    pid_t pid;
+
+    if (pipe2(report, O_CLOEXEC) < 0)
+        return -1;
+    leave_children_to_system(false);
+    pid = fork();
+    if (pid == 0)
+        be_program(program, job, report[1]);
+    if (pid < 0)
+        error = errno;
+    close(report[1]);
+    if (pid > 0)
+        code = wait_for(program, pid);
+    if (pid > 0 && read(report[0], &error, sizeof(error)) > 0)
+        code = -1;
+    close(report[0]);
+    leave_children_to_system(true);
+    errno = error;
+    return code;
+}
+
+void program_pause(struct program *program, uint64_t ms)
+{
+    uint64_t end_ms = now_ms() + ms;
+    sigset_t signals;
+
+    signals_to_end(&signals);
+    for (uint64_t now = now_ms(); now < end_ms && !program->is_interrupted; now = now_ms()) {
+        struct timespec left = {(time_t)((end_ms - now) / 1000),
+                                (long)((end_ms - now) % 1000 * 1000000)};
+
+        program->is_interrupted = sigtimedwait(&signals, NULL, &left) > 0;
+    }
+}
+
+/* A program that is missing or forbidden is a mistake. A lack of memory or processes may pass. */
+static bool may_pass(int error)
+{
+    return error == EAGAIN || error == ENOMEM || error == ETXTBSY || error == ENFILE;
+}
+
+enum exit_code program_try(struct program *program, struct program_job *job)
+{
+    int code = run_once(program, job);
+    int error = errno;
+    char failure[96];
+
+    job->is_done = code == 0;
+    job->failures = job->is_done ? 0 : job->failures + 1;
+    if (job->is_done || program->is_interrupted)
+        return EXIT_OK;
+    if (code < 0 && !may_pass(error)) {
+        snprintf(failure, sizeof(failure), "%s: cannot start", program->verb);
+        errno = error;
+        return complain_of_system(failure, program->words[0],
+                                  "name a program after --; for a shell's syntax, use sh -c");
+    }
+    if (code < 0)
+        snprintf(failure, sizeof(failure), "could not start (%s)", strerror(error));
+    else
+        snprintf(failure, sizeof(failure), "ended with exit code %d", code);
+    if (job->failures == program->tries) {
+        complain("%s: the command %s for %s, in try %" PRIu64 " of %" PRIu64 "; %s", program->verb,
+                 failure, job->name, job->failures, program->tries, job->stays);
+        return EXIT_NO;
+    }
+    if (job->failures == 1)
+        job->pause_ms = program->pause_ms > 0 ? program->pause_ms : PAUSE_MS;
+    else if (job->pause_ms < PAUSE_MAX_MS)
+        job->pause_ms = job->pause_ms < PAUSE_MAX_MS / 2 ? 2 * job->pause_ms : PAUSE_MAX_MS;
+    complain("%s: the command %s for %s; it runs again in %g s", program->verb, failure, job->name,
+             (double)job->pause_ms / 1000);
+    return EXIT_OK;
+}
