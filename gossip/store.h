@@ -343,7 +343,8 @@ enum gossip_sqlite_mode {
  * process was killed in the middle of a save. On failure ret_explanation (unless NULL; size bytes)
  * tells in one line what is wrong, where, and what to do next. NOT_FOUND, EXISTS, LOCKED (another
  * process holds it: at once, not after a wait), PERMISSION (also a read-only file), FOREIGN (not a
- * gossip store, or made by a newer version), DAMAGED, FULL, IO, NOMEM.
+ * gossip store, or made by a newer version), INVALID (path + ".rescued" is a copy that must be put
+ * in place first), DAMAGED, FULL, IO, NOMEM.
  */
 int gossip_sqlite_open(const char *path, enum gossip_sqlite_mode mode, char *ret_explanation,
                        size_t size, struct gossip_store **ret_store);

@@ -14,7 +14,7 @@
 /* The same holds for a store that is stranded (enum store_files). */
 #define STRANDED "a file of the store was deleted or replaced, and no copy could be made yet"
 #define STRANDED_REMEDY                                                                            \
-    "do not stop the node; make room for a copy of the store in its directory, and let the "       \
+    "do not stop the node; make room for two copies of the store in its directory, and let the "   \
     "node's user write there: the node then rescues its writes, and ends"
 
 #define DIRECTORY_GONE_REMEDY                                                                      \

@@ -944,11 +944,9 @@ static void drain(struct gossip_server *server)
     }
 }
 
-static const char *step_after(const struct gossip_server *server, enum store_files files,
-                              struct explanation *step)
+/* The store's explanation of a copy ends with the step. */
+static const char *step_after(enum store_files files, const char *explanation)
 {
-    char store[PATH_MAX];
-
     switch (files) {
     case STORE_FILES_STRANDED:
         return "the writes that were only in the lost file are gone, unless other members have "
@@ -956,9 +954,7 @@ static const char *step_after(const struct gossip_server *server, enum store_fil
     case STORE_FILES_CHECKPOINTED:
         return "start the node again, and delete no file of a store that is in use";
     case STORE_FILES_COPIED:
-        snprintf(store, sizeof(store), "%s/" DIRECTORY_STORE, server->directory.path);
-        node_files_tell_rescued(store, step);
-        return step->text;
+        return strstr(explanation, "; ") ? strstr(explanation, "; ") + 2 : explanation;
     default:
         return "look at the disk and the memory, and start the node again";
     }
@@ -990,7 +986,7 @@ int server_end(struct gossip_server *server)
             "nothing if this is a copy that was started by accident; if you want this one, end the "
             "other first, or make this one a node of its own with gossip recover --new-key");
     else if (error < 0)
-        log_failure(server, error, step_after(server, files, &(struct explanation){0}));
+        log_failure(server, error, step_after(files, host_store_explanation(server->gossip)));
     /* A client that keeps its connection open must not delay the goodbyes. */
     host_send_rest(server->gossip);
     drain(server);

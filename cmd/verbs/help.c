@@ -163,6 +163,7 @@ static const struct {
      "  store.db.side     shows that store.db was set back; no backup has it\n"
      "  store.db.reserve  room that is held back, so that the node can prune on a full disk\n"
      "  store.db.lock     names the process that uses the directory\n"
+     "  store.db.rescued  only after the store was deleted or replaced in use: a copy to restore\n"
      "  store.db.marker   the event that a program with the library handles at the moment\n"
      "  invitations       this node's invitations, with their secrets and uses\n"
      "  inviter           after join: where node joins without --join; a name stays for ever\n"

@@ -626,7 +626,7 @@ const struct command command_load = {
         "double quotes, also over several lines. In double quotes, a backslash protects \", \\, $ "
         "and\n"
         "a backtick. Nothing is expanded: $HOME and \\n stay as they are. A warning names the keys "
-        "with ${NAME}, and those with backslashes or backticks outside of quotes.\n"
+        "with a variable in braces, and those with backslashes or backticks outside of quotes.\n"
         "\n"
         "Loading is not atomic, and leaves other keys alone. `gossip undo` takes it back.\n",
     .json = "{\"keys\":3,\"written\":2,\"skipped\":1,\"rows\":3}, where rows counts all rows that "

@@ -22,14 +22,15 @@ struct sqlite_store {
     struct sqlite_database database;
     struct sqlite_room room;
     struct sqlite_names names;
-    struct sqlite_rows *rows; /* NULL until the database is open. */
-    int lock;                 /* From files->ops->lock(), or -1. */
-    bool created;             /* This call has made the file: remove it if the rest fails. */
-    bool is_loaded;           /* Somebody has looked at the records that are loaded at a start. */
-    bool is_used;             /* Events were read, or something was saved: it was not refused. */
-    bool has_saved;           /* So this process may have acknowledged something. */
-    bool is_pruned;           /* Somebody has asked to remove events. */
-    bool was_full; /* A save has found no room, and make_room() has not succeeded since. */
+    struct file_identity identity; /* As it was last read. */
+    struct sqlite_rows *rows;      /* NULL until the database is open. */
+    int lock;                      /* From files->ops->lock(), or -1. */
+    bool created;                  /* This call has made the file: remove it if the rest fails. */
+    bool is_loaded; /* Somebody has looked at the records that are loaded at a start. */
+    bool is_used;   /* Events were read, or something was saved: it was not refused. */
+    bool has_saved; /* So this process may have acknowledged something. */
+    bool is_pruned; /* Somebody has asked to remove events. */
+    bool was_full;  /* A save has found no room, and make_room() has not succeeded since. */
     char *side_path;
     char *marker_path;
     struct sqlite_backup *backup; /* The backup in progress, or NULL. */
@@ -261,12 +262,17 @@ int sqlite_store_compact(struct gossip_store *base)
 static int sqlite_fingerprint(struct gossip_store *base, uint8_t ret_fingerprint[GOSSIP_HASH_SIZE])
 {
     struct sqlite_store *store = (struct sqlite_store *)base;
-    struct file_identity identity;
-    int error = store->database.files->ops->identify(store->database.files, store->database.path,
-                                                     &identity, &store->database.explanation);
+    struct file_identity identity = store->identity;
+    /* A node may be made again after the name has come to mean another file. */
+    int error =
+        store->names.state != STORE_FILES_KEPT && identity.inode != 0
+            ? GOSSIP_OK
+            : store->database.files->ops->identify(store->database.files, store->database.path,
+                                                   &identity, &store->database.explanation);
 
     if (error < 0)
         return error;
+    store->identity = identity;
     fingerprint_make(&(struct fingerprint_place){.inode = identity.inode,
                                                  .birth_ns = (uint64_t)identity.birth_ns,
                                                  .machine = identity.machine,
@@ -409,8 +415,7 @@ static enum store_files sqlite_files(struct gossip_store *base, bool looks)
 
 /* ---- Opening. ---- */
 
-/* Resolves the symbolic links of an existing file, so that a file with two names has one lock.
- * If there is none, the path stays as it is. INVALID: there is only a rescued copy. */
+/* Resolves the symbolic links of an existing file, so that a file with two names has one lock. */
 static int resolve(struct sqlite_database *database, const char *path, enum gossip_sqlite_mode mode)
 {
     struct file_system *files = database->files;
@@ -421,15 +426,10 @@ static int resolve(struct sqlite_database *database, const char *path, enum goss
         return database->path == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
     }
     error = files->ops->resolve(files, path, &database->path, &database->explanation);
-    if (error != GOSSIP_ERR_NOT_FOUND)
-        return error;
-    database->path = strdup(path);
-    error = database->path == NULL ? GOSSIP_ERR_NOMEM : sqlite_file_check_rescued(database);
-    if (error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_NOMEM)
-        return error;
-    explanation_set(&database->explanation, "%s: there is no store; create one, or name its path",
-                    path);
-    return GOSSIP_ERR_NOT_FOUND;
+    if (error == GOSSIP_ERR_NOT_FOUND)
+        explanation_set(&database->explanation,
+                        "%s: there is no store; create one, or name its path", path);
+    return error;
 }
 
 /* On failure *ret_lock stays as it is. */
@@ -500,8 +500,8 @@ static void sqlite_close(struct gossip_store *base)
     assert(!store->database.busy);
     sqlite_backup_stop(base);
     /* After a failure, closing writes nothing, and deletes no log that may be somebody else's. */
-    if (sqlite_files(base, true) != STORE_FILES_MOVED &&
-        sqlite_names_are_lost(&store->names, &store->database))
+    (void)sqlite_files(base, true);
+    if (sqlite_names_are_lost(&store->names))
         store->database.failure = GOSSIP_ERR_IO;
     /* If the new tables cannot be committed, the next start makes them. */
     if (!is_refused && store->database.failure == GOSSIP_OK &&
@@ -573,9 +573,11 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
         store->builtin = (struct builtin_store){
             {&sqlite_ops}, &store->table, sqlite_explain, sqlite_check_process, sqlite_files};
         store->table.ops = &table_ops;
-        store->lock = store->names.directory = -1;
+        store->lock = -1;
         error = sqlite_database_begin(&store->database, files);
     }
+    if (error == GOSSIP_OK && mode != GOSSIP_SQLITE_CREATE)
+        error = sqlite_file_check_rescued(files, path, &store->database.explanation);
     if (error == GOSSIP_OK)
         error = resolve(&store->database, path, mode);
     if (error == GOSSIP_OK) {
@@ -589,14 +591,12 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
             store->room.reserve_path == NULL)
             error = GOSSIP_ERR_NOMEM;
     }
-    if (error == GOSSIP_OK && mode != GOSSIP_SQLITE_CREATE)
-        error = sqlite_file_check_rescued(&store->database);
     if (error == GOSSIP_OK)
         error = judge_and_lock(store, mode);
     if (error == GOSSIP_OK)
         error = sqlite_file_open(&store->database);
     if (error == GOSSIP_OK)
-        error = sqlite_names_start(&store->names, &store->database);
+        error = sqlite_names_start(&store->names, &store->database, path);
     if (error == GOSSIP_OK)
         error = sqlite_rows_prepare(&store->database, &store->rows);
     if (error == GOSSIP_OK) {
@@ -627,8 +627,9 @@ static int lock_for_removal(struct sqlite_database *database, const char *path, 
     int error = resolve(database, path, GOSSIP_SQLITE_OPEN);
     bool is_rest = false;
 
-    if (error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INVALID) {
-        error = sqlite_file_check_rest(database);
+    if (error == GOSSIP_ERR_NOT_FOUND) {
+        database->path = strdup(path);
+        error = database->path == NULL ? GOSSIP_ERR_NOMEM : sqlite_file_check_rest(database);
         is_rest = error == GOSSIP_OK;
     } else if (error == GOSSIP_OK) {
         error = sqlite_file_examine(database);

@@ -65,15 +65,22 @@ int sqlite_file_check_log(struct sqlite_database *database)
     return error == GOSSIP_OK ? check_left(database, "-journal") : error;
 }
 
-int sqlite_file_check_rescued(struct sqlite_database *database)
+int sqlite_file_check_rescued(struct file_system *files, const char *path,
+                              struct explanation *explanation)
 {
+    char *copy = file_beside(path, RESCUED_ENDING);
+    enum file_kind kind = FILE_MISSING;
     struct explanation step;
-    int error;
 
-    if (!is_beside(database, RESCUED_ENDING, &error))
-        return error;
-    node_files_tell_rescued(database->path, &step);
-    explanation_set(&database->explanation, RESCUED_REFUSAL, database->path, step.text);
+    if (copy == NULL)
+        return GOSSIP_ERR_NOMEM;
+    /* If that fails, so does opening the store, which tells more. */
+    (void)files->ops->examine(files, copy, &kind, &(uint64_t){0}, &step);
+    free(copy);
+    if (kind == FILE_MISSING)
+        return GOSSIP_OK;
+    node_files_tell_rescued(path, &step);
+    explanation_set(explanation, RESCUED_REFUSAL, path, step.text);
     return GOSSIP_ERR_INVALID;
 }
 

@@ -19,9 +19,9 @@ int sqlite_file_check_free(struct sqlite_database *database);
  * PERMISSION, NOMEM, IO. */
 int sqlite_file_check_log(struct sqlite_database *database);
 
-/* OK unless a rescued copy stands beside the path (sqlite_names.h). INVALID, PERMISSION, NOMEM, IO.
- */
-int sqlite_file_check_rescued(struct sqlite_database *database);
+/* OK unless a rescued copy stands beside path (sqlite_names.h). INVALID, NOMEM. */
+int sqlite_file_check_rescued(struct file_system *files, const char *path,
+                              struct explanation *explanation);
 
 /* Checks the file as far as possible before SQLite touches it or the files beside it. NOT_FOUND,
  * FOREIGN, DAMAGED, PERMISSION, NOMEM, IO. */

@@ -10,28 +10,39 @@
 #include "gossip/base/builtin_store.h"
 #include "store/sqlite/sqlite_room.h"
 
+/* A name in an open directory, which still serves after chroot() or setuid(). */
+struct watched_name {
+    int directory;
+    const char *name;
+    struct file_number file; /* To which it has led. Inode 0: to none so far. */
+};
+
+/* All zero: nothing is watched, as for virtual files. */
 struct sqlite_names {
-    int directory; /* It still serves after chroot() or setuid(). -1: the files are virtual. */
+    bool is_watching;
+    char *given; /* The store's path as the next start will use it. It may end in a link. */
     char *log_path;
-    char *rescued_path;
-    char *from_parent; /* "../" and the directory's name. */
-    struct file_number own, parent, database, log;
+    char *from_parent; /* "../" and the name of the directory of that path. */
+    struct watched_name database, log, link, home, parent;
+    bool is_given_up; /* Another node's store has the name now. */
     enum store_files state;
 };
 
-/* Call this when the database is open, and sqlite_names_clear() also after an error. The directory
- * must be -1 before. FULL (no descriptor), PERMISSION, NOMEM, IO. */
-int sqlite_names_start(struct sqlite_names *names, struct sqlite_database *database);
+/* Call this when the database is open, and sqlite_names_clear() also after an error. FULL (no
+ * descriptor), PERMISSION, NOMEM, IO. */
+int sqlite_names_start(struct sqlite_names *names, struct sqlite_database *database,
+                       const char *given);
 void sqlite_names_clear(struct sqlite_names *names);
 
 /* Looks at both names, and returns the new state. If one is lost, waits up to two seconds for it to
- * return or for the directory to go, and then rescues. After a rescue, database->failure is set. */
+ * return or for the directory to be removed, and then rescues. After a rescue, database->failure is
+ * set. */
 enum store_files sqlite_names_check(struct sqlite_names *names, struct sqlite_room *room);
 
 /* Also looks whether the directory still has its name. That costs too much for each commit. */
 enum store_files sqlite_names_look(struct sqlite_names *names, struct sqlite_room *room);
 
 /* Whether the database or the log has lost its name. Neither waits nor rescues. */
-bool sqlite_names_are_lost(struct sqlite_names *names, const struct sqlite_database *database);
+bool sqlite_names_are_lost(struct sqlite_names *names);
 
 #endif

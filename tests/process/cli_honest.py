@@ -101,7 +101,7 @@ class NodeTest(Fixture):
 
     def test_load_names_the_keys_whose_quoting_it_keeps(self):
         directory = self.start(self.init()).directory
-        lines = ["A=x\\ y", "B=`it's`", "C=${HOME}/c", 'D="${HOME}"', "E='${HOME}\\'", 'F="\\${HOME}"', "G=$5"]
+        lines = ["A=x\\ y", "B=it`s`", "C=${HOME}/c", 'D="${HOME}"', "E='${HOME}\\'", 'F="\\${HOME}"', "G=$5"]
         result = gossip("load", "--dir", directory, "--format", "env", "-", stdin="\n".join(lines).encode())
         self.assertEqual(result.code, OK, result)
         self.assertRegex(result.err, r'backticks stay in the values of "A", "B";.*\n.*values of "C", "D";')

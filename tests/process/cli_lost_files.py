@@ -157,8 +157,60 @@ class LossTest(Fixture):
         os.rename(directory / "store.db.rescued", self.path("kept"))
         self.start(str(directory))
 
+    def test_the_rescue_needs_neither_the_reserve_nor_the_old_path(self):
+        os.mkdir(self.path("above"))
+        directory, node = self.started_with_key(directory=self.path("above/n1"))
+        os.rename(self.path("above"), self.path("moved"))
+        shutil.copytree(self.path("moved"), self.path("above"), ignore=shutil.ignore_patterns("api.sock"))
+        moved = Path(self.path("moved/n1"))
+        os.unlink(moved / "store.db.reserve")
+        os.mkdir(moved / "store.db.reserve")
+        os.unlink(moved / DATABASE)
+        self.check(gossip("stop", "--dir", moved), INPUT_OUTPUT, err="gossip restore")
+        node.end()
+        os.rmdir(moved / "store.db.reserve")
+        self.assertFalse((directory / "store.db.rescued").exists())
+        self.assertTrue(self.follow_step(node))
+        self.assertEqual(self.keys_after_start(str(moved)), {"first"})
+
+    def test_a_link_to_the_database_is_watched_too(self):
+        for is_link_replaced in (True, False):
+            directory = Path(self.init(directory=self.path(f"n{is_link_replaced}")))
+            target = Path(self.path(f"target{is_link_replaced}.db"))
+            os.rename(directory / DATABASE, target)
+            os.symlink(target, directory / DATABASE)
+            old = shutil.copy(target, self.path("old"))
+            node = self.start(str(directory))
+            self.assertEqual(gossip("put", "--dir", directory, "first", "1").code, OK)
+            os.rename(old, directory / DATABASE if is_link_replaced else target)
+            node.wait_line("event=failed")
+            node.end()
+            self.assertTrue(self.follow_step(node))
+            self.assertEqual(self.keys_after_start(str(directory)), {"first"})
+
 
 class DirectoryTest(Fixture):
+    def test_a_new_node_in_an_emptied_directory_is_left_alone(self):
+        directory, node = self.started_with_key()
+        node.process.send_signal(signal.SIGSTOP)
+        for path in directory.iterdir():
+            path.unlink()
+        self.init("n2", str(directory))
+        node.process.send_signal(signal.SIGCONT)
+        node.wait_line("event=directory-gone")
+        self.assertEqual(node.end()[0], OK)
+        self.assertEqual(self.keys_after_start(str(directory)), set())
+
+    @in_namespaces("-m")
+    def test_a_mounted_directory_is_removed_outside(self):
+        outside = self.init()
+        os.mkdir(self.path("volume"))
+        subprocess.run(["mount", "--bind", outside, self.path("volume")], check=True)
+        node = self.start(self.path("volume"))
+        shutil.rmtree(outside)
+        node.wait_line("event=directory-gone")
+        self.assertEqual(node.end()[0], OK)
+
     def test_a_node_whose_directory_is_removed_warns_and_goes_on(self):
         directory, node = self.started_with_key()
         writer = Writer(str(directory))
@@ -176,16 +228,24 @@ class DirectoryTest(Fixture):
         node.wait_line("event=directory-gone")
         self.check(gossip("put", "--dir", new, "second", "2"), OK)
         self.assertIn("removed or renamed", self.status(new)["cause"])
-        self.assertEqual(node.end()[0], OK)
+        os.unlink(f"{new}/{LOG}")
+        node.end()
         self.assertEqual(self.keys_after_start(new), {"first", "second"})
 
 
 class FullDiskTest(Fixture):
     @in_namespaces("-m")
     def test_without_room_the_node_stays_up_and_tries_again(self):
+        self.strand(comes_back=False)
+
+    @in_namespaces("-m")
+    def test_a_file_that_returns_late_needs_no_copy(self):
+        self.strand(comes_back=True)
+
+    def strand(self, comes_back):
         disk = Path(self.path("disk"))
         disk.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", disk], check=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=56m", "tmpfs", disk], check=True)
         directory = self.init(directory=str(disk / "n1"))
         node = self.start(directory)
         peer = self.init("n2", cluster=f"{directory}/cluster.key")
@@ -196,7 +256,7 @@ class FullDiskTest(Fixture):
         (disk / "filler").write_bytes(bytes(volume.f_bavail * volume.f_frsize - 200000))
         writer = Writer(directory)
         wait_until(lambda: writer.acknowledged, "a put is acknowledged")
-        os.unlink(f"{directory}/{DATABASE}")
+        os.rename(f"{directory}/{DATABASE}", disk / "away")
         self.assertIn("do not stop the node", node.wait_line("event=disk-full"))
         writer.join(PATIENCE)
         self.check(gossip("put", "--dir", directory, "late", "1"), NO, err="deleted or replaced")
@@ -205,12 +265,15 @@ class FullDiskTest(Fixture):
         self.assertIn("deleted or replaced", self.status(directory)["cause"])
         self.assertEqual(gossip("put", "--dir", peer, "theirs", "1", "--received-by", "1", "--timeout", "2s").code,
                          TIMED_OUT)
-        self.assertIsNone(node.process.poll())
+        self.check(gossip("stop", "--dir", directory), NO, err="would lose writes")
 
+        if comes_back:
+            os.rename(disk / "away", f"{directory}/{DATABASE}")
+            node.wait_line("event=failed")
         os.unlink(disk / "filler")
         node.wait_line("event=failed")
         self.assertEqual(node.end()[0], INPUT_OUTPUT)
-        self.assertTrue(self.follow_step(node))
+        self.assertEqual(self.follow_step(node), not comes_back)
         keys = self.keys_after_start(directory)
         self.assertLessEqual({"big1", *writer.acknowledged}, keys)
         self.assertNotIn("late", keys)

@@ -78,6 +78,52 @@ static void a_new_store_can_take_the_place_of_a_deleted_one(void **state)
     assert_int_equal(unlink(beside(place, ".rescued.earlier")), 0);
 }
 
+static void a_removed_directory_is_no_loss_by_any_path(void **state)
+{
+    struct place *place = *state;
+    char path[sizeof(place->directory) + 16];
+    struct gossip_store *store;
+
+    snprintf(path, sizeof(path), "%s/.//store", place->directory);
+    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    remove_files(place);
+    assert_int_equal(rmdir(place->directory), 0);
+    assert_int_equal(save_event(store, 1), GOSSIP_OK);
+    close_store(store);
+    assert_int_equal(mkdir(place->directory, 0700), 0);
+}
+
+/* A directory in the place of the copy keeps the store stranded, as a full disk would. */
+static void a_node_without_a_transport_waits_for_its_rescue(void **state)
+{
+    struct place *place = *state;
+    struct gossip_options options = {.size = sizeof(options), .time = gossip_system_time()};
+    struct gossip_cluster *cluster;
+    struct gossip_identity *identity;
+    struct gossip_result result;
+    struct gossip *gossip;
+
+    assert_int_equal(gossip_cluster_create(options.time, &cluster), GOSSIP_OK);
+    assert_int_equal(gossip_identity_create(cluster, "n1", 0, options.time, &identity), GOSSIP_OK);
+    options.identity = identity;
+    options.store = open_store(place, GOSSIP_SQLITE_CREATE);
+    assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
+    for (int is_lost = 0; is_lost < 2; is_lost++) {
+        if (is_lost)
+            assert_true(unlink(place->path) == 0 && mkdir(beside(place, ".rescued"), 0700) == 0);
+        assert_int_equal(gossip_publish(gossip, "x", 1, &(uint64_t){0}), GOSSIP_OK);
+        assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+        assert_int_equal(gossip_result_pop(gossip, &result), 1);
+        assert_int_equal(result.error, is_lost ? GOSSIP_ERR_IO : GOSSIP_OK);
+    }
+    assert_int_equal(rmdir(beside(place, ".rescued")), 0);
+    gossip_destroy(gossip);
+    close_store(options.store);
+    assert_true(size_of(beside(place, ".rescued")) > 0);
+    gossip_identity_destroy(identity);
+    gossip_cluster_destroy(cluster);
+}
+
 /* Neither change may look like a loss, and a real loss must still be noticed. */
 static int live_as_daemon(struct place *place)
 {
@@ -110,6 +156,8 @@ int main(void)
         TEST(no_save_succeeds_into_a_deleted_log),
         TEST(closing_rescues_and_spares_the_log_of_another),
         TEST(a_new_store_can_take_the_place_of_a_deleted_one),
+        TEST(a_removed_directory_is_no_loss_by_any_path),
+        TEST(a_node_without_a_transport_waits_for_its_rescue),
         TEST(a_daemon_may_change_its_root_and_user),
     };
 

@@ -8,6 +8,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/answers/problems.h"
+#include "cmd/base/full_disk.h"
 #include "gossip/library/host.h"
 
 /* Scripts pass this text on. So a short token stands for the folded authors, or none is folded. */
@@ -177,7 +178,12 @@ void api_handle_start(struct api *api, const struct subject *subject,
 void api_handle_stop(struct api *api, const struct subject *subject,
                      const struct api_request *request, struct api_response *response)
 {
-    (void)subject;
+    if (host_store_files(subject->gossip, false) == STORE_FILES_STRANDED) {
+        api_answer_error(
+            response, 507, EXIT_NO, STRANDED ", so a stop would lose writes",
+            "`gossip status` says what helps; to stop all the same, send the node SIGTERM");
+        return;
+    }
     if (request->plain)
         text_add(&response->body, "stopping\n");
     else

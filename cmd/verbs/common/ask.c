@@ -377,6 +377,22 @@ static void tell_of_silence(const struct ask *ask, struct client *client, const 
                  path, SILENCE_MS / 1000);
 }
 
+/* The node may find at its stop that its files are lost. Its complaint would make the frame of its
+ * caller too large. */
+__attribute__((noinline)) static enum exit_code await_end(struct client *client,
+                                                          const struct directory *directory)
+{
+    struct complaint complaint;
+    enum exit_code code = client_wait_end(client, directory);
+
+    if (code != EXIT_OK || directory->descriptor < 0 ||
+        node_files_check_rescued(directory->descriptor, directory->path, &complaint) !=
+            GOSSIP_ERR_INVALID)
+        return code;
+    complain("%s", complaint.text);
+    return EXIT_INPUT_OUTPUT;
+}
+
 static enum exit_code ask_node(const struct ask *ask, struct client *client,
                                const struct directory *directory, struct tries *tries)
 {
@@ -411,9 +427,7 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
     code = copy_answer(ask, client, directory->path, tries);
     if (code == EXIT_OK && head.status != 200)
         code = head.exit_code > 0 ? (enum exit_code)head.exit_code : EXIT_NO;
-    if (code == EXIT_OK && ask->ends)
-        code = client_wait_end(client, directory);
-    return code;
+    return code == EXIT_OK && ask->ends ? await_end(client, directory) : code;
 }
 
 /* Writes a response of our own api to ask->answer, to a file, or to standard output. */

@@ -132,7 +132,7 @@ static bool read_quoted(struct load_env *env, const char *at)
 /* Whether a bare value looks quoted by `printf %q`, or by the backticks of Node's dotenv. */
 static bool has_quoting(const char *value)
 {
-    return strchr(value, '\\') || value[0] == '`' || strncmp(value, "$'", 2) == 0;
+    return strpbrk(value, "\\`") || strncmp(value, "$'", 2) == 0;
 }
 
 static bool read_setting(struct load_env *env, const char *line, struct json_values *row)
