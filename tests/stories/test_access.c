@@ -14,6 +14,7 @@
 #include "gossip/library/service.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/fitness.h"
 #include "gossip/sync/forward.h"
 #include "gossip/sync/serve.h"
 #include "gossip/sync/uplink.h"
@@ -260,11 +261,11 @@ static void idle_metered_cluster_asks_once(struct story *story)
 {
     struct world *world = begin_metered(story, NODES);
     const struct peer *peer = core_of(world, SITE)->peers.items[0];
-    uint64_t said_ms = peer->spread.forward.said_ms;
+    uint64_t said_ms = peer->fitness.said_ms;
 
-    assert_int_equal(peer->spread.forward.fitness, FITNESS_METERED);
+    assert_int_equal(peer->fitness.level, FITNESS_METERED);
     world_run(world, STORY_HOUR_MS);
-    assert_int_equal(peer->spread.forward.said_ms, said_ms);
+    assert_int_equal(peer->fitness.said_ms, said_ms);
     story_end(story);
 }
 
@@ -412,7 +413,8 @@ static void peer_with_a_slot_cannot_hold_events_back(struct story *story)
         assert_true(world_run_until(world, has_holder, 2 * STORY_MINUTE_MS));
         world_run(world, 10 * STORY_SECOND_MS);
         assert_true(world_run_until(world, has_holder, STORY_MINUTE_MS));
-        lost.from = node_of(world, find_holder(world));
+        lost.from =
+            node_of(world, core_of(world, site_node(world))->peers.items[find_holder(world)]);
         if (way == PASSES_NOTHING)
             world_set_tap(world, lose_large, &lost);
         else if (way == TRICKLES)
@@ -466,7 +468,8 @@ static void put_and_stop_on_a_full_line_reaches_all(struct story *story)
         seq = story_have(world, SITE, SITE);
         for (size_t i = 0; i < site->peers.met_count; i++) {
             if (i < 4 || site->peers.items[site->peers.met[i]] == node_forwarder(site))
-                world_kill(world, node_of(world, site->peers.met[i]), VIRTUAL_DAMAGE_NONE);
+                world_kill(world, node_of(world, site->peers.items[site->peers.met[i]]),
+                           VIRTUAL_DAMAGE_NONE);
         }
         assert_true(world_publish(world, SITE, "y", 1));
         world_run(world, 5);
@@ -509,7 +512,7 @@ static void line_of_unknown_width_keeps_nobody_waiting(struct story *story)
     for (unsigned i = 0; i < 100; i++)
         assert_true(world_publish(world, 3, payload, sizeof(payload)));
     assert_true(world_run_until(world, is_turning_away, STORY_MINUTE_MS));
-    lost.to = node_of(world, core_of(world, 3)->slots.newest->number);
+    lost.to = node_of(world, core_of(world, 3)->slots.newest);
     for (unsigned i = 0; i < 3; i++) {
         if (i != lost.to)
             story_unlink(world, i, lost.to);
