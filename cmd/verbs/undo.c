@@ -219,6 +219,8 @@ static void end_watch(struct undoing *undoing)
     pthread_kill(undoing->watcher, SIGHUP);
     pthread_mutex_unlock(&undoing->mutex);
     pthread_join(undoing->watcher, NULL);
+    /* The thread took one SIGHUP. If the terminal sent one too, the other is still pending. */
+    sigaddset(&undoing->mask, SIGHUP);
     pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
 }
 

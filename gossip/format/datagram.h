@@ -50,6 +50,9 @@ enum message_kind {
     MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 knows no kind from it on. */
     MESSAGE_FORWARD = 27,
     MESSAGE_TIME = 28,
+    /* Version 0.6.0 knows no kind from here on. These two have the fields of a part. */
+    MESSAGE_LIGHT_PUSH = 29,
+    MESSAGE_LIGHT_PASS = 30,
     MESSAGE_KINDS,
 };
 

@@ -318,6 +318,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
             return error < 0 ? error : delivered;
         }
         author->source = event->source;
+        author->came_light = node->step.is_light;
         error = deliver_event(node, number, &event->chain, event->body, event->body_size, &frame,
                               event->has_seal ? event->seal : NULL);
         if (error < 0)
@@ -329,7 +330,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
             return error;
         held_pop(&node->held, author);
         node->stats.delivered++;
-        node_wake(node);
+        pace_note_event(node, node->step.is_light);
         delivered = 1;
     }
     return delivered;

@@ -106,15 +106,61 @@ uint32_t presence_find_join(const struct gossip_node *node)
     return NO_PEER;
 }
 
+const struct peer *presence_gateway(const struct gossip_node *node)
+{
+    const struct hearing *hearing = &node->peers.hearing;
+    const struct peer *gateway = hearing->has_gateway ? node->peers.items[hearing->gateway] : NULL;
+
+    return gateway != NULL && peer_is_there(gateway) ? gateway : NULL;
+}
+
+/* Whether the gateway hears peer, and would pass its events on to us. */
+static bool is_behind_gateway(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct peer *gateway = presence_gateway(node);
+
+    return gateway != NULL && gateway != peer && (gateway->in_step || gateway->is_following) &&
+           presence_peer_hears(&gateway->spread, peer->certificate.node);
+}
+
+bool presence_may_be_closed(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct hearing *hearing = &node->peers.hearing;
+
+    if (peer->presence.is_closed)
+        return true;
+    if (!peer_is_far(peer) || node->now_ms - peer->presence.heard_ms <= KEEP_LEAST_MS)
+        return false;
+    return node->now_ms < hearing->gateway_ms ||
+           (hearing->open_ms < NAT_MS && node->now_ms - peer->presence.heard_ms > hearing->open_ms);
+}
+
+bool presence_is_tested(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->presence.suspicion == SUSPICION_NONE && peer->number != node->turns.watched &&
+           presence_may_be_closed(node, peer) && is_behind_gateway(node, peer);
+}
+
+void presence_note_closed(struct gossip_node *node, struct peer *peer)
+{
+    if (!presence_may_be_closed(node, peer))
+        return;
+    peer_note_closed(peer);
+    node->peers.hearing.has_closed = true;
+}
+
+void presence_note_unanswered(struct gossip_node *node, struct peer *peer, uint64_t sent_ms)
+{
+    if (peer->presence.missed == 0 && peer->presence.heard_ms < sent_ms &&
+        !presence_may_be_closed(node, peer))
+        peer_note_missed(peer);
+    peer_stir(&node->peers, peer);
+}
+
 bool presence_leaves_to_gateway(const struct gossip_node *node, const struct peer *peer)
 {
-    const struct peer *gateway = node->peers.items[node->peers.hearing.gateway];
-
-    if (node->now_ms >= node->peers.hearing.gateway_ms || peer == gateway)
-        return false;
-    if (!gateway->in_step || gateway->has_left)
-        return false; /* We cannot count on the gateway to pass events on. */
-    return presence_peer_hears(&gateway->spread, peer->certificate.node);
+    return (node->now_ms < node->peers.hearing.gateway_ms || peer->presence.is_closed) &&
+           is_behind_gateway(node, peer);
 }
 
 void presence_check(const struct gossip_node *node, const struct sample *sample)

@@ -66,6 +66,7 @@ enum {
     EARLY_VOUCH_PERIODS = 30,
     /* For this long after a member's goodbye, others may still speak of the boot that has ended. */
     GOODBYE_PERIODS = 6,
+    NAT_MS = 150000, /* A path that stays open for so long has no usual NAT. */
 };
 
 /* Whether we do not reach the member, and a neighbour's report that some node hears it has not run
@@ -116,6 +117,22 @@ unsigned presence_extra_tries(const struct gossip_node *node);
 /* The first alive peer that this node was told to join, or NO_PEER. Usually every member can reach
  * that peer, even from behind a NAT. */
 uint32_t presence_find_join(const struct gossip_node *node);
+
+/* That peer as of the last period, if it is still there; else NULL. */
+const struct peer *presence_gateway(const struct gossip_node *node);
+
+/* Whether the path to peer has been idle for so long that a NAT may have closed it. */
+bool presence_may_be_closed(const struct gossip_node *node, const struct peer *peer);
+
+/* Whether an exchange with peer only tests such a path, so that a miss raises no alarm. */
+bool presence_is_tested(const struct gossip_node *node, const struct peer *peer);
+
+/* Call this when such a test has failed. */
+void presence_note_closed(struct gossip_node *node, struct peer *peer);
+
+/* What we sent peer at this time was to be answered, and was not. Unless the peer has been heard
+ * since or the path is only tested, that counts as its first missed exchange. */
+void presence_note_unanswered(struct gossip_node *node, struct peer *peer, uint64_t sent_ms);
 
 /* NATs forget idle paths, and keeping the paths to all peers open is expensive. So a node that has
  * noticed NATs relies on one peer, its gateway. Returns whether the gateway hears peer, so that we

@@ -7,6 +7,7 @@ enum {
     V0_3 = GOSSIP_VERSION_NUMBER(0, 3, 0),
     V0_4 = GOSSIP_VERSION_NUMBER(0, 4, 0),
     V0_6 = GOSSIP_VERSION_NUMBER(0, 6, 0),
+    V0_7 = GOSSIP_VERSION_NUMBER(0, 7, 0),
     /* A peer that has ignored this many requests for a report probably does not know them. */
     UNANSWERED_MAX = 12,
 };
@@ -17,6 +18,7 @@ enum evidence {
     VERSION_OR_ASSUMED, /* By its version. While that is unknown, we assume the ability. */
     VERSION_OR_ANSWERS, /* The same, until it has ignored many requests and sent no ack. */
     VERSION_OR_MARK,    /* By its version. While that is unknown, by the mark. */
+    VERSION_ONLY,       /* By its version. While that is unknown, the peer lacks the ability. */
     MARK_ONLY,
 };
 
@@ -38,6 +40,7 @@ static const struct {
     [CAN_READ_GOODBYES] = {V0_6, VERSION_OR_ASSUMED},
     [CAN_FORWARD] = {V0_6, VERSION_OR_ASSUMED},
     [CAN_TELL_TIME] = {V0_6, VERSION_OR_ASSUMED},
+    [CAN_TAKE_LIGHT_PUSHES] = {V0_7, VERSION_ONLY},
 };
 
 uint32_t ability_since(enum peer_ability ability)
@@ -51,8 +54,8 @@ bool peer_can(const struct peer *peer, enum peer_ability ability)
 
     if (evidence != MARK_ONLY && peer->holdings.version != 0)
         return peer->holdings.version >= ability_since(ability);
-    if (evidence == VERSION_OR_ASSUMED)
-        return true;
+    if (evidence == VERSION_OR_ASSUMED || evidence == VERSION_ONLY)
+        return evidence == VERSION_OR_ASSUMED;
     if (evidence == VERSION_OR_ANSWERS)
         return peer->acks || peer->reporter.unanswered < UNANSWERED_MAX;
     return peer->searches;

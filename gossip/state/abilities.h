@@ -28,6 +28,7 @@ enum peer_ability {
     CAN_READ_GOODBYES,         /* It knows the message by which a node says that it stops. */
     CAN_FORWARD,               /* It passes a writer's events on if that asks: sync/forward.h. */
     CAN_TELL_TIME,             /* It answers a question about its wall clock: sync/skew.h. */
+    CAN_TAKE_LIGHT_PUSHES,     /* It acks them at once: sync/light.h. */
 };
 
 /* The first version that has the ability, as a GOSSIP_VERSION_NUMBER(). */

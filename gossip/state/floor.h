@@ -251,6 +251,7 @@ struct receipts {
     uint64_t due_ms;         /* When to ask all that lack something; 0: no need. */
     bool is_hurried;         /* A writer waits: ask in this batch. */
     uint64_t pause_ms;       /* The pause before we ask again after due_ms. */
+    uint64_t swept_ms;       /* When we last asked all peers because light pushes had ended. */
     uint64_t poll_ms;        /* Do not ask a peer without a reason before then. */
     uint64_t floor_first_ms; /* Take no events before then: only a floor can make room. */
 };

@@ -77,6 +77,7 @@ static int send_box(struct gossip_node *node, struct peer *peer, const uint8_t *
     uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
 
     peer->counter++;
+    peer->sent_ms = node->now_ms;
     make_nonce(node, &header, plain, size, nonce);
     size = box_write(node->crypto, peer->pair_key, &header, nonce, plain, size, data);
     path_note_sent(&peer->path, header.counter, size, node->now_ms);

@@ -10,6 +10,9 @@ enum {
      * once. */
     TELL_APART_MS = 20,
     ALERT_PERIODS = 10,
+    /* A cluster is calm with up to three events a second, and a burst of six. */
+    EVENT_MS = 333,
+    CALM_MS = 6 * EVENT_MS,
 };
 
 void node_wake(struct gossip_node *node)
@@ -23,6 +26,25 @@ void node_wake(struct gossip_node *node)
         peer_stir(&node->peers, node->peers.items[node->turns.watched]);
     if (node->peers.has_leaning)
         peers_stir_leaning(&node->peers);
+}
+
+void pace_note_event(struct gossip_node *node, bool is_light)
+{
+    node->pace.events_ms =
+        least(most(node->pace.events_ms, node->now_ms) + EVENT_MS, node->now_ms + 2 * CALM_MS);
+    if (!is_light || !pace_is_calm(node) || node->lasting.start.wants_receipts)
+        node_wake(node);
+}
+
+bool pace_has_events(const struct gossip_node *node)
+{
+    return node->pace.events_ms != 0 &&
+           node->now_ms < node->pace.events_ms + node_periods(node, ALERT_PERIODS);
+}
+
+bool pace_is_calm(const struct gossip_node *node)
+{
+    return node->pace.events_ms <= node->now_ms + CALM_MS;
 }
 
 uint64_t pace_jitter(struct gossip_node *node, uint64_t interval_ms)

@@ -10,6 +10,17 @@
 /* Call this when something is new: exchanges go back to their usual pace. */
 void node_wake(struct gossip_node *node);
 
+/* Call this for each new event. is_light: it has come by a light push (sync/light.h), or may leave
+ * by one. Other events wake the node, and so do all if the program needs to know what peers have.
+ */
+void pace_note_event(struct gossip_node *node, bool is_light);
+
+/* Whether an event has come in the last few periods. */
+bool pace_has_events(const struct gossip_node *node);
+
+/* Whether so few events come that acks for each cost less than exchanges at the usual pace. */
+bool pace_is_calm(const struct gossip_node *node);
+
 /* Returns the interval, give or take a tenth, so that nodes do not all send at the same time. */
 uint64_t pace_jitter(struct gossip_node *node, uint64_t interval_ms);
 

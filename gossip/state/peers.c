@@ -38,6 +38,7 @@ void peer_note_heard(struct peer *peer, uint64_t now_ms)
     peer->presence.heard = true;
     peer->presence.heard_ms = now_ms;
     peer->presence.missed = 0;
+    peer->presence.is_closed = false;
     peer->presence.suspicion = SUSPICION_NONE;
 }
 
@@ -112,11 +113,22 @@ void peer_set_declines_pushes(struct spread_peer *peer, uint32_t author, bool is
         peer->pruned[bit / 8] &= (uint8_t) ~(1U << bit % 8);
 }
 
+void peer_note_closed(struct peer *peer)
+{
+    peer->presence.is_closed = true;
+}
+
+void peers_forget_closed(struct peers *peers)
+{
+    for (size_t i = 0; i < peers->count; i++)
+        peers->items[i]->presence.is_closed = false;
+}
+
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
 {
     peer->state = state;
     peer->exchange = EXCHANGE_NONE;
-    peer->in_step = false;
+    peer->in_step = peer->is_following = false;
     peer->check_ms = 0;
     peer->presence.asker_count = 0;
     peer->pull.open = false;
@@ -287,6 +299,19 @@ size_t peers_place_of_key(const struct peers *peers, const uint8_t key[GOSSIP_KE
     return low;
 }
 
+struct peer *peers_before(const struct peers *peers, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    size_t place = peers_place_of_key(peers, key);
+
+    for (size_t i = peers->count; i-- > 0;) {
+        struct peer *peer = peers->items[peers->by_key[(place + i) % peers->count]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE)
+            return peer;
+    }
+    return NULL;
+}
+
 uint32_t peers_find_node(const struct peers *peers, const uint8_t node[GOSSIP_ID_SIZE])
 {
     size_t place = place_of_node(peers, node);
@@ -435,6 +460,7 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->presence.keep_ms = 0;
     peer->presence.unanswered = 0;
     peer->acks = peer->searches = false;
+    peer->fitness = (struct fitness){0};
     peer->search_turn = 0;
     peer->advertised.port = 0;
     peer->reporter.unanswered = 0;

@@ -38,6 +38,7 @@ enum {
      * lost or the member has moved. */
     GREETED_MAX = 2,
     RTT_UNKNOWN_MS = 400,
+    RTT_FAR_MS = 30,   /* More than a local network takes. */
     RTT_SLOW_MS = 750, /* More than an idle link by satellite takes. */
     PATIENCE_MAX_MS = 30000,
     /* Most firewalls and NATs forget a UDP flow after 120 s without a datagram, some after 30 s
@@ -93,6 +94,7 @@ struct pull {
     bool brought;     /* The answer has brought something new. */
     bool again;       /* We needed more while this pull was open. */
     bool is_kept;     /* That was records: the next pull is kept for them. */
+    bool is_light;    /* It asks for what light pushes wait for, so its events wake nobody. */
     bool has_refused; /* A part of the answer was not taken. */
     size_t records;   /* How many records we had when we asked for some; 0: we asked for none. */
     unsigned fails;   /* Pulls in a row that have brought nothing. */
@@ -113,6 +115,14 @@ struct promise {
     uint64_t unknown_ms;
     bool has_failed;  /* It did not bring what it had promised. Ask others for the same. */
     bool passed_over; /* We did not ask it for something that another peer was bringing. */
+    struct challenge_entry {
+        struct peer *source; /* We have asked the peer in place of this one, or NULL. */
+        uint64_t mark;       /* What that gave in a second; 0: the peer has nothing to prove. */
+        uint64_t judge_ms;   /* When it has had the time to do better. */
+        uint64_t asked_ms;   /* When we last asked it what it has, for that purpose. */
+        unsigned fails;      /* Challenges in a row that it has lost. */
+        uint64_t barred_ms;  /* It replaces no source before then. */
+    } challenge;
     struct race_entry race;
 };
 
@@ -187,6 +197,7 @@ struct presence {
     uint8_t asker_count;
     /* After this long without a datagram, a firewall may close the way; 0: no firewall is known. */
     uint64_t keep_ms;
+    bool is_closed;     /* We have tried the path after an idle time, and nothing has come since. */
     uint64_t opened_ms; /* When it last began an exchange with us. */
     unsigned leaned;    /* See LEANS_AFTER. */
 
@@ -224,14 +235,17 @@ enum forward_fitness {
 /* What we and one peer have told each other of our lines: sync/fitness.h. */
 struct fitness {
     enum forward_fitness level;
-    unsigned offers;  /* Our questions about it that the peer has not answered. */
-    uint64_t said_ms; /* When the peer last told it, or we asked. */
-    uint64_t told_ms; /* When we last told ours, unasked. */
+    unsigned offers;    /* Our questions about it that the peer has not answered. */
+    uint64_t said_ms;   /* When the peer last told it, or we asked. */
+    uint64_t told_ms;   /* When we last told ours, unasked. */
+    uint64_t told_rate; /* 1 + the rate in our last message to it; 0: it has got none. */
+    uint64_t rate;      /* Of its uplink, as uplink_rate() has it; 0: it has told none. */
 };
 
 /* A peer as one that could forward for us, or that our forwarder serves: sync/forward.h. */
 struct forward_peer {
-    uint64_t failed_ms;   /* When it last failed as our forwarder or monitor; 0: never. */
+    unsigned failures;    /* As our forwarder or monitor, lately. */
+    uint64_t barred_ms;   /* Others come first until then. */
     uint64_t withheld;    /* The first own event that we last did not serve to it, */
     uint64_t withheld_ms; /* and since when. */
 };
@@ -310,7 +324,8 @@ struct peer {
     uint64_t boot_id;
     struct peer_rings *rings; /* Not NULL once it has greeted or has a boot. */
     size_t past_boot_count;   /* How many earlier boots there were. */
-    uint64_t counter;         /* Counter of the last box that we sent to it. */
+    uint64_t counter;         /* Counter of the last box that we sent to it, */
+    uint64_t sent_ms;         /* and when that was. */
     bool has_token;           /* It gave us a token; our digests carry the token back. */
     uint64_t token_ms;        /* When we received the token. */
     uint8_t token[GOSSIP_TOKEN_SIZE];
@@ -335,13 +350,15 @@ struct peer {
     bool answered;    /* We have answered its exchange, and it may close that exchange. */
     uint8_t answered_exchange[GOSSIP_NONCE_SIZE];
     bool in_step;            /* The last exchange found no difference. */
+    bool is_following;       /* It found one, but light pushes were under way. */
     uint64_t in_step_number; /* Number of the last delivery here at that exchange. */
     enum peer_shown shown;
     enum { VOUCH_NONE, VOUCH_ASKED, VOUCH_GIVEN } vouch; /* For our epoch: reboot.h. */
     uint64_t vouch_after; /* The answer comes in a box with a greater counter. */
     /* When to check by an exchange that it has received what was sent; 0: no need. */
     uint64_t check_ms;
-    uint64_t in_step_ms; /* When the last exchange compared what both hold. */
+    uint64_t light_check_ms; /* If check_ms equals this, a receipt can spare that exchange. */
+    uint64_t in_step_ms;     /* When the last exchange compared what both hold. */
     uint64_t exchanges;
     uint64_t answers;
 
@@ -427,9 +444,12 @@ struct hearing {
     unsigned lapses;
     uint32_t lapsed; /* The peer of the last one. */
     uint64_t lapsed_ms;
+    bool has_closed; /* The test of some idle path has failed. */
+    bool has_gateway;
     uint32_t gateway;    /* A peer that we were told to join, */
-    uint64_t gateway_ms; /* and until when we lean on it. */
+    uint64_t gateway_ms; /* and until when lapses make us lean on it. */
     uint64_t found_ms;   /* When we last met a member that only others had heard. */
+    uint64_t open_ms;    /* The longest idle time after which a far peer has reached us. */
 };
 
 /* peers.c. No target is due before target_due_ms. */
@@ -477,6 +497,16 @@ static inline void targets_stir(struct peers *peers)
 static inline bool peer_is_there(const struct peer *peer)
 {
     return peer->state == GOSSIP_PEER_ALIVE && !peer->has_left;
+}
+
+/* The test of the idle path to peer has failed; and no such test counts any longer. */
+void peer_note_closed(struct peer *peer);
+void peers_forget_closed(struct peers *peers);
+
+/* Whether peer is known to be beyond the local network. */
+static inline bool peer_is_far(const struct peer *peer)
+{
+    return peer->answers > 0 && peer->near_ms >= RTT_FAR_MS;
 }
 
 /* Whether we wait for the answer to an exchange with peer, and whether one is to begin at once or
@@ -569,6 +599,9 @@ uint32_t peers_next_due(const struct peers *peers, uint32_t number, uint64_t now
 
 /* The place in by_key of the first peer whose key is not below key. */
 size_t peers_place_of_key(const struct peers *peers, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* The alive peer that comes before this key in the ring of all keys; NULL if none is alive. */
+struct peer *peers_before(const struct peers *peers, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* The number of a peer by node id or key, or NO_PEER. */
 uint32_t peers_find_node(const struct peers *peers, const uint8_t node[GOSSIP_ID_SIZE]);

@@ -80,6 +80,7 @@ struct step {
     bool is_taken;    /* The caller has taken the batch: the next step starts a new one. */
     uint64_t saved_hlc;
     uint64_t box_counter; /* Counter of the box that is being received. */
+    bool is_light;        /* That box is a light push: sync/light.h. */
     /* Came with the run of an archive that is being imported. */
     const struct proof_half *imported_witness;
 };
@@ -125,6 +126,7 @@ struct greeter {
     unsigned calls;                 /* Rounds of hellos that greet_call() has yet to send. */
     uint64_t call_ms;               /* When the next of these rounds may go. */
     struct bucket meetings;         /* Empty while we meet a crowd. */
+    uint64_t turn_ms;               /* A slow line has room for the next meeting then. */
     uint64_t crowded_ms;            /* When we last found it empty. */
     size_t next_called;             /* The target with which that round begins. */
 };
@@ -144,15 +146,29 @@ struct pace {
     uint64_t alert_ms;    /* The pause does not grow before then. */
     /* When to tell peers which nodes we hear; UINT64_MAX: there is nothing new to tell. */
     uint64_t tell_ms;
+    uint64_t told_ms;      /* When we last did, */
+    size_t told_count;     /* and how many peers we told. */
     uint64_t addresses_ms; /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;
+    bool is_remote;     /* Most peers are far, so small events may go as light pushes. */
+    uint64_t events_ms; /* A third of a second for each new event; it runs ahead if many come. */
+};
+
+/* sync/light.h */
+struct light {
+    uint64_t pushed_ms;   /* When a light push last came or left; 0: never. */
+    uint64_t due_ms;      /* Of the next check; 0: none is planned. */
+    uint64_t pause_ms;    /* Between two checks. It grows while nothing is new. */
+    uint64_t planned;     /* The last delivery when the next check was planned, */
+    uint64_t checked;     /* and the same for the last check. */
+    unsigned idle_checks; /* Checks in a row without a new event. */
+    bool checks_watcher;  /* The next check also asks the peer that watches us. */
 };
 
 /* Whose turn it is: round.c. */
 struct turns {
     uint32_t next_peer; /* Where the search for the next peer to ask begins. */
     uint32_t watched;   /* The peer that we ask more often than others, or NO_PEER. */
-    uint64_t slow_ms;   /* No slow peer gets a turn before then: see uplink_least_pause(). */
 };
 
 /* Own events that wait for the next push. A push of several events has only one signature, which
@@ -168,13 +184,17 @@ struct spread_gathered {
  * authors in digests, and hellos to addresses that others have named. */
 enum routine { ROUTINE_EXCHANGES, ROUTINE_RECEIPTS, ROUTINE_LISTS, ROUTINE_HELLOS, ROUTINES };
 
+/* Bytes in the present second. */
+struct second {
+    uint64_t begun_ms;
+    uint64_t bytes;
+    uint64_t before; /* The bytes of the second before. */
+};
+
 /* What the node knows of its own line: uplink.c. */
 struct uplink {
-    struct second {
-        uint64_t begun_ms;
-        uint64_t bytes;
-        uint64_t before;       /* The bytes of the second before. */
-    } acked, written;          /* In the present second: by all peers, and new events for them. */
+    struct second acked;       /* By all peers. */
+    struct second written;     /* New events for them. */
     uint64_t demand;           /* The bytes of the new events of about the last two seconds. */
     uint64_t written_ms;       /* When there last were any. */
     uint64_t capacity;         /* The most bytes that were acked in one second lately. */
@@ -190,6 +210,41 @@ struct uplink {
     uint64_t carried_rate;         /* What one flow has got through a line that was never full. */
     uint64_t patience_ms;          /* See uplink_patience_ms(); 0: it was never measured. */
     uint64_t routine_ms[ROUTINES]; /* When a full line has room for each again. */
+    uint64_t gauged_rate;          /* What sync/gauge.h has found; 0: nothing. */
+    uint64_t full_rate;            /* The greatest capacity since the line last became narrow. */
+    uint64_t acked_bytes;          /* By all peers so far. */
+    const struct peer *nearest;
+    uint64_t trip_ms; /* See uplink_trip_ms(). */
+    uint64_t turn_ms; /* No slow peer gets a turn before then: see uplink_least_pause(). */
+    uint64_t down_ms; /* When the line last seemed to be down; 0: never. */
+};
+
+enum gauge_section { GAUGE_HEAD, GAUGE_BALLAST, GAUGE_TAIL, GAUGE_SECTIONS };
+
+/* sync/gauge.h */
+struct gauge {
+    uint64_t due_ms; /* Of the next train; 0: none is planned. */
+    uint64_t name;   /* Of the train that is running; 0: none is. */
+    uint64_t rate;   /* What a first train has found, if that was a limit; else 0. */
+    unsigned delays; /* How often new peers have put a train off. */
+    unsigned trains; /* Since the gauge last rested. */
+    /* For each section of the train, how many answers have come, and when. */
+    struct gauge_answers {
+        unsigned count;
+        uint64_t first_ms;
+        uint64_t last_ms;
+    } answers[GAUGE_SECTIONS];
+    /* When the gauge last began to rest (0: never), with the node's counts then. */
+    uint64_t ended_ms;
+    uint64_t delivery;
+    uint64_t acked;
+};
+
+/* Looking for a better source of events: sync/claims.h. */
+struct claims {
+    uint64_t refused_ms; /* When a peer last sent none of the events that it has; 0: never. */
+    unsigned vain_tries; /* Changes of the source in a row that gained nothing. */
+    uint64_t try_ms;     /* No change on mere hope before then. */
 };
 
 /* sync/slots.h */
@@ -211,7 +266,11 @@ struct forwarding {
     uint32_t author;        /* The epoch that the next two are of. */
     uint64_t confirmed; /* The monitor has the events up to here, or they were pushed directly. */
     uint64_t handed;    /* Those up to here were pushed. */
+    uint64_t failed;    /* Those from here on must go directly now; 0: none. */
     uint64_t handed_bytes; /* Of the events after owed.seq. */
+    bool is_around;        /* The last events were small, and some direct paths may be closed. */
+    bool is_spared;        /* Only that speaks against direct copies, so those go too. */
+    bool is_light;         /* They went to the forwarder as a light push. */
     bool is_fresh;         /* The flows have not yet been told of this forwarder. */
     bool is_released;      /* We withhold nothing until the monitor confirms events again. */
     /* What the forwarder must have by the next tick. */
@@ -259,6 +318,8 @@ struct flows {
     uint64_t due_ms;
     size_t bytes;      /* Of the memory of all. */
     uint64_t rate_us;  /* When options.rate_max allows the next part. */
+    uint64_t line_us;  /* When the line will have sent all light pushes so far, */
+    uint64_t light_us; /* and when its queue has room for the next. */
     uint64_t burst_us; /* The same for messages outside the flows, which get half of that rate. */
 };
 
@@ -361,6 +422,9 @@ struct gossip_node {
     struct repair repair;
     struct flows flows;
     struct uplink uplink;
+    struct gauge gauge;
+    struct light light;
+    struct claims claims;
     struct slots slots;
     struct forwarding forwarding;
     /* forwarder.c: the first event that a writer has asked us to pass on in this batch; seq 0:

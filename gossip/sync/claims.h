@@ -1,5 +1,29 @@
 /*
  * Claims: which peer is asked for an author's events, and until when.
+ *
+ * THE PROBLEM
+ *
+ * A reader should fetch each event once, so it asks one peer at a time. But that peer may be slow,
+ * or promise events that it never sends. A change of the source loses the unfinished run.
+ *
+ * THE STATES
+ *
+ * For each author:
+ *
+ *   free         Any peer that shows new events is asked.
+ *   claimed      One peer is asked, until its promise ends. New parts of a run prolong the promise.
+ *   raced        The source has used up its trust without a whole run, so a second peer is asked.
+ *   challenged   A peer that promises twice the rate of the source is asked in its place.
+ *
+ * THE RULES
+ *
+ *   1. Every claim ends by itself, and only the author's own runs prolong it.
+ *   2. A race ends when one peer is much faster or nearly done. The loser's pull ends.
+ *   3. An announced rate only decides who may challenge. A challenger that is not half as fast
+ * again as the old source is passed over for a time that doubles with each failure.
+ *   4. When a pull ends without what was promised, the other peers are asked at once.
+ *
+ * claims_check() asserts that claims end, and that a timer runs for each.
  */
 #ifndef GOSSIP_CLAIMS_H
 #define GOSSIP_CLAIMS_H
@@ -13,10 +37,10 @@ bool claims_allow(struct gossip_node *node, struct peer *peer, const uint8_t id[
 void claims_add(struct gossip_node *node, struct peer *peer, struct pull_want *want);
 void claims_begin(struct gossip_node *node, struct peer *peer);
 
-/* A part of a run has come that we have asked peer for. Returns false if the peer has lost a race:
- * its claims are released, and the pull must end. */
-bool claims_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run,
-                      bool is_new);
+/* A part of a run has come that we have asked peer for. Returns the peer that has lost a race or a
+ * challenge by it, or NULL. The loser's claims are released, and its pull must end. */
+struct peer *claims_note_part(struct gossip_node *node, struct peer *peer,
+                              const struct wire_run_part *run, bool is_new);
 
 /* The peer goes on with another window. Returns false if another peer is bringing the events. */
 bool claims_go_on(struct gossip_node *node, struct peer *peer);
@@ -34,6 +58,9 @@ uint64_t claims_trust_ms(const struct gossip_node *node, const struct peer *peer
 
 /* A source must still be sending when it has to race against a second one: until then; or 0. */
 uint64_t claims_race_end_ms(const struct gossip_node *node, const struct peer *peer);
+
+/* Call this once a period. Begins an exchange with a peer that may be a better source. NOMEM. */
+int claims_seek(struct gossip_node *node);
 
 /* Call this when a peer is due. */
 void claims_time(struct gossip_node *node, struct peer *peer);

@@ -22,6 +22,8 @@
 #include "gossip/sync/comparison.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
+#include "gossip/sync/gauge.h"
+#include "gossip/sync/light.h"
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/neighbours.h"
 #include "gossip/sync/pull.h"
@@ -194,7 +196,8 @@ static int compare(struct gossip_node *node, uint32_t peer, const struct wire_di
 /* Whether more exchanges with peer would change nothing. One that has left gets no new events. */
 static bool is_settled(const struct gossip_node *node, const struct peer *peer)
 {
-    if (peer->in_step && !revocations_lacks(node, peer))
+    if ((peer->in_step || (peer->is_following && light_is_under_way(node, peer))) &&
+        !revocations_lacks(node, peer))
         return true;
     if (peer->has_left || departure_is_told(node) || node->space.is_waiting)
         return true;
@@ -209,6 +212,7 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
 {
     bool in_step = memcmp(own->root, digest->root, sizeof(own->root)) == 0;
 
+    peer->is_following = false;
     if (memcmp(own->records_root, digest->records_root, sizeof(own->records_root)) == 0) {
         int error = revocations_note_same(node, peer);
 
@@ -216,6 +220,8 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
             error = records_first_note_same(node, peer);
         if (error < 0)
             return error;
+        peer->is_following =
+            !in_step && light_is_under_way(node, peer) && !node->lasting.start.wants_receipts;
     }
     peer->in_step = in_step;
     peer->in_step_ms = node->now_ms;
@@ -357,7 +363,8 @@ static void revisit(struct gossip_node *node)
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
             continue;
         if (peer->revisits < REVISITS_MAX && !is_settled(node, peer) &&
-            uplink_least_pause(peer) == 0) {
+            uplink_has_turn(node, peer) && !presence_leaves_to_gateway(node, peer)) {
+            uplink_take_turn(node, peer);
             peer->revisits++;
             peer_want_exchange(&node->peers, peer);
             return;
@@ -373,13 +380,15 @@ static void slow_down(struct gossip_node *node)
     size_t alive = 0;
 
     for (size_t i = 0; i < node->peers.met_count; i++) {
-        if (node->peers.items[node->peers.met[i]]->state != GOSSIP_PEER_ALIVE)
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || presence_leaves_to_gateway(node, peer))
             continue;
-        if (!is_settled(node, node->peers.items[node->peers.met[i]])) {
+        if (!is_settled(node, peer)) {
             revisit(node);
             return;
         }
-        alive += !presence_leaves_to_gateway(node, node->peers.items[node->peers.met[i]]);
+        alive++;
     }
     if (alive == 1)
         limit = KEEP_LEAST_MS;
@@ -434,6 +443,9 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         peer_stir(&node->peers, peer);
         peer->answers++;
         liveness_note_answer(node, peer);
+        uplink_note_trip(node, peer);
+        gauge_review(node, peer);
+        light_review(node);
         symptoms_note_answer(node, peer, is_last);
         roots(node, digest->exchange, &own);
         *ret_error = note_step(node, peer, &own, digest);

@@ -1,13 +1,20 @@
 #include "gossip/sync/fitness.h"
 
+#include <assert.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/uplink.h"
 
 enum {
     MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8,
+    RATE_SIZE = 4,
+    /* Our guesses for a peer that has told no rate, and for one whose train has found no limit.
+     * Jitter hides the limit of lines from about 3 Mbit/s on, so greater rates order nobody. */
+    UNLIMITED_RATE = 4000000 / 8,
     /* A peer that leaves so many questions in a row unanswered may be too old, or our line is down.
      * A writer asks it again after the pause. */
     OFFERS_MAX = 4,
@@ -25,14 +32,18 @@ enum forward_fitness fitness_own(const struct gossip_node *node)
     return uplink_was_narrow(node) ? FITNESS_NARROW : FITNESS_WIDE;
 }
 
-int fitness_send(struct gossip_node *node, const struct peer *peer, struct forward_message message)
+int fitness_send(struct gossip_node *node, struct peer *peer, struct forward_message message)
 {
-    uint8_t bytes[MESSAGE_SIZE] = {(uint8_t)message.step, (uint8_t)fitness_own(node)};
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1] = {(uint8_t)message.step, (uint8_t)fitness_own(node)};
+    uint64_t rate = least(uplink_rate(node), RATE_WIDE);
 
     if (message.author != NULL)
         memcpy(bytes + 2, message.author, GOSSIP_ID_SIZE);
     put_fixed(bytes + 2 + GOSSIP_ID_SIZE, message.seq, 8);
-    return node_send(node, peer->number, MESSAGE_FORWARD, bytes, sizeof(bytes));
+    put_fixed(bytes + MESSAGE_SIZE, rate, RATE_SIZE);
+    peer->fitness.told_rate = 1 + rate;
+    return node_send(node, peer->number, MESSAGE_FORWARD, bytes,
+                     (size_t)most(message.size, MESSAGE_SIZE + (rate == 0 ? 0 : RATE_SIZE)));
 }
 
 bool fitness_read(struct gossip_node *node, struct peer *peer, struct reader bytes,
@@ -47,6 +58,7 @@ bool fitness_read(struct gossip_node *node, struct peer *peer, struct reader byt
         level > FITNESS_UNABLE)
         return false;
     peer->fitness.level = (enum forward_fitness)level;
+    peer->fitness.rate = least(read_fixed(&bytes, RATE_SIZE), RATE_WIDE);
     peer->fitness.said_ms = node->now_ms;
     peer->fitness.offers = 0;
     *ret_message = (struct forward_message){(unsigned)step, author, seq};
@@ -63,6 +75,53 @@ enum forward_fitness fitness_of(const struct gossip_node *node, const struct pee
     return fitness->level == FITNESS_WIDE || node->now_ms - fitness->said_ms < REMEMBERED_MS
                ? fitness->level
                : FITNESS_UNKNOWN;
+}
+
+uint64_t fitness_rate(const struct peer *peer)
+{
+    uint64_t rate = peer->fitness.rate;
+
+    return rate == 0 || rate == RATE_WIDE ? UNLIMITED_RATE : rate;
+}
+
+uint64_t fitness_hope(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->fitness.rate == RATE_WIDE && peer == presence_gateway(node) ? RATE_WIDE
+                                                                             : fitness_rate(peer);
+}
+
+static bool is_nearer(const struct peer *a, const struct peer *b)
+{
+    return a->near_ms + a->near_ms / 2 + RTT_FAR_MS < b->near_ms;
+}
+
+bool fitness_outranks(const struct gossip_node *node, const struct peer *a, const struct peer *b)
+{
+    uint64_t rate_a = least(fitness_rate(a), UNLIMITED_RATE);
+    uint64_t rate_b = least(fitness_rate(b), UNLIMITED_RATE);
+
+    if (rate_a >= 2 * rate_b || rate_b >= 2 * rate_a)
+        return rate_a > rate_b;
+    if (is_nearer(a, b) || is_nearer(b, a))
+        return is_nearer(a, b);
+    return a == presence_gateway(node);
+}
+
+int fitness_announce(struct gossip_node *node, struct peer *peer)
+{
+    return uplink_rate(node) == 0 ? GOSSIP_OK : fitness_tell(node, peer);
+}
+
+int fitness_announce_change(struct gossip_node *node, struct peer *peer)
+{
+    uint64_t told = peer->fitness.told_rate;
+    uint64_t rate = 1 + least(uplink_rate(node), RATE_WIDE);
+
+    if ((told == 0 && !peer->spread.relay.delegates) || (told < 2 * rate && rate < 2 * told) ||
+        !peer_is_there(peer))
+        return GOSSIP_OK;
+    return fitness_send(node, peer,
+                        (struct forward_message){.step = FORWARD_ANSWER + FORWARD_OFFER});
 }
 
 bool fitness_is_narrow(const struct gossip_node *node, const struct peer *peer)
@@ -106,4 +165,14 @@ int fitness_tell(struct gossip_node *node, struct peer *peer)
     peer->fitness.told_ms = node->now_ms;
     return fitness_send(node, peer,
                         (struct forward_message){.step = FORWARD_ANSWER + FORWARD_OFFER});
+}
+
+void fitness_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+
+    if (peer == NULL)
+        return;
+    assert(peer->fitness.level <= FITNESS_UNABLE && peer->fitness.rate <= RATE_WIDE);
+    assert(peer->fitness.said_ms <= node->now_ms);
 }

@@ -5,10 +5,13 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/membership.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/fitness.h"
 #include "gossip/sync/serve.h"
 #include "gossip/sync/slots.h"
 #include "gossip/sync/uplink.h"
@@ -43,6 +46,10 @@ enum {
     /* Once an answer has brought so many parts, its sender's window is open, and we leave
      * ACK_PAUSE_MS between acks. */
     ACK_EAGER_PARTS = 64,
+    LIGHT_REPEATS = 2,
+    LIGHT_MAX = 16,     /* Parts of light pushes that one flow holds. */
+    LIGHT_QUEUE = 2400, /* Bytes that they may take in the queue of a narrow line. */
+    IP_OVERHEAD = 28,
 };
 
 struct packet {
@@ -54,6 +61,9 @@ struct packet {
     uint64_t first;   /* The counters of the first and last box that carried it. */
     uint64_t last;
     uint64_t sent_ms;
+    uint64_t due_ms;  /* When a part of a light push counts as lost. */
+    unsigned repeats; /* How often that has happened. */
+    bool is_spare;
     size_t bytes; /* Its size as a datagram. */
     size_t size;  /* The size of message; 0 if we kept no copy because it will not be sent again. */
     uint8_t message[];
@@ -110,6 +120,11 @@ static bool is_answer(const struct packet *packet)
     return packet->request != 0;
 }
 
+static bool is_light(const struct packet *packet)
+{
+    return packet->kind == MESSAGE_LIGHT_PUSH || packet->kind == MESSAGE_LIGHT_PASS;
+}
+
 /* Frees the packets of list for which is_dropped is true; all of them if is_dropped is NULL. */
 static void drop(struct gossip_node *node, struct packets *list,
                  bool (*is_dropped)(const struct packet *packet))
@@ -129,7 +144,7 @@ static void end_answer(struct gossip_node *node, struct flow *flow)
 {
     slots_note_end(node, flow->peer);
     drop(node, &flow->waiting, is_answer);
-    drop(node, &flow->lost, NULL);
+    drop(node, &flow->lost, is_answer);
     for (struct packet *packet = flow->flying.first; packet != NULL; packet = packet->next)
         packet->request = 0;
     flow->request = 0;
@@ -261,7 +276,9 @@ int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, 
         flow->oldest[0] = node->step.box_counter;
     if (!peer->acks)
         return GOSSIP_OK;
-    if (flow->unacked >= ACK_BYTES_MOST)
+    if (peer->pull.open && peer->pull.count > FEW_PARTS && fitness_announce(node, peer) < 0)
+        return GOSSIP_ERR_NOMEM;
+    if (flow->unacked >= ACK_BYTES_MOST || node->step.is_light)
         return send_ack(node, flow, false);
     /* Pushes need fewer acks, unless the link is slow or their sender has had to ask for one
      * lately. */
@@ -287,6 +304,15 @@ static bool has_arrived(const struct ack *ack, const struct packet *packet)
     return true;
 }
 
+static void note_light_acked(struct gossip_node *node, struct flow *flow,
+                             const struct packet *packet)
+{
+    flow->light--;
+    /* Exchanges are rare among such pushes, so these keep the round trip up to date. */
+    peer_note_rtt(flow->peer, node->now_ms - packet->sent_ms);
+    peer_stir(&node->peers, flow->peer);
+}
+
 /* Applies an ack to the packets in flight: frees those that have arrived, and queues lost parts of
  * an answer to be sent again. */
 static void settle(struct gossip_node *node, struct flow *flow, const struct ack *ack)
@@ -301,6 +327,8 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
 
         next = packet->next;
         if (has_arrived(ack, packet)) {
+            if (is_light(packet))
+                note_light_acked(node, flow, packet);
             /* The peer delays the ack of a push until more data has come. So we measure the round
              * trip only with packets that were acked promptly. */
             if (packet->last == ack->greatest || (!is_push(packet) && !was_probed))
@@ -308,12 +336,12 @@ static void settle(struct gossip_node *node, struct flow *flow, const struct ack
             congestion_note_acked(congestion, packet->last, packet->bytes, packet->sent_ms,
                                   node->now_ms);
             flow->acked += packet->bytes;
-            uplink_note_acked(node, packet->bytes);
+            uplink_note_acked(node, flow, packet->bytes);
             flow->open -= is_answer(packet);
             flow->stirred_ms = flow->unacked_ms = node->now_ms;
             flow->probes = 0;
             destroy_packet(node, take(&flow->flying, before));
-        } else if (!congestion_is_late(congestion, age_ms) ||
+        } else if (is_light(packet) || !congestion_is_late(congestion, age_ms) ||
                    age_ms < (is_push(packet) ? peer_patience(flow->peer)
                                              : least(2 * flow->peer->rtt_ms,
                                                      congestion->peak_ms + JITTER_MS))) {
@@ -361,13 +389,13 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
     peer->acks = true;
     flow->must_ack = flow->must_ack || ack.asks;
     stir(node, flow);
+    path_note_ack(&peer->path, &ack, peer_patience(peer), node->now_ms);
+    settle(node, flow, &ack);
     if (flow->request != 0 && ack.request != flow->request &&
         node->step.box_counter > flow->pull_counter) {
         end_answer(node, flow); /* The peer has all, or has given up. */
         peer_stir(&node->peers, peer);
     }
-    path_note_ack(&peer->path, &ack, peer_patience(peer), node->now_ms);
-    settle(node, flow, &ack);
     /* The peer answers our small probes, but acks no data. The path may be dropping large
      * datagrams. */
     if (flow->probes >= 2) {
@@ -391,7 +419,7 @@ static void note_answer(struct gossip_node *node, struct flow *flow)
     const struct peer *peer = flow->peer;
 
     while (flow->flying.first != NULL && flow->flying.first->last < flow->exchange_counter &&
-           !is_answer(flow->flying.first)) {
+           !is_answer(flow->flying.first) && !is_light(flow->flying.first)) {
         flow->congestion.round.acked += flow->flying.first->bytes;
         destroy_packet(node, take(&flow->flying, NULL));
     }
@@ -420,6 +448,22 @@ int flow_note_digest(struct gossip_node *node, struct peer *peer, bool opens, bo
 
 /* ---- Sending. ---- */
 
+/* Light pushes go to many peers at once, so no window holds them back. On a narrow line they must
+ * not fill more of the queue than it surely has. */
+static void pace_light(struct gossip_node *node, const struct flow *flow, struct packet *packet)
+{
+    struct flows *flows = &node->flows;
+    uint64_t now_us = node->now_ms * 1000;
+    uint64_t rate = uplink_guess(node);
+    uint64_t rtt_ms = least(flow->peer->rtt_ms, flow->peer->near_ms + flow->peer->near_ms / 2);
+
+    flows->line_us = most(flows->line_us, now_us) + (packet->bytes + IP_OVERHEAD) * 1000000 / rate;
+    flows->light_us =
+        flows->line_us - least(flows->line_us, UINT64_C(1000000) * LIGHT_QUEUE / rate);
+    packet->due_ms =
+        flows->line_us / 1000 + (rtt_ms + rtt_ms / 8 + RTT_FAR_MS) * (1 + packet->repeats);
+}
+
 /* Sends a message, and notes it as on its way. */
 static int transmit(struct gossip_node *node, struct flow *flow, struct packet *packet,
                     struct wire_bytes message)
@@ -445,6 +489,8 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
         flows->rate_us = most(flows->rate_us, now_us) +
                          (packet->bytes + (packet->last - packet->first) * BOX_OVERHEAD) * 1000000 /
                              node->options.rate_max;
+    if (is_light(packet))
+        pace_light(node, flow, packet);
     if (error >= 0 && !flow->peer->acks && flow->invitations == 0 &&
         flow->flying.bytes >= (flow->peer->near_ms > FAST_MS ? ACK_BYTES : ACK_BYTES_PUSHED))
         error = ask(node, flow);
@@ -522,6 +568,37 @@ int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request,
         model.end = flow->end;
     }
     return add(node, flow, &model, message);
+}
+
+static void give_up_light(struct gossip_node *node, struct peer *peer)
+{
+    node_wake(node);
+    if (peer->exchange == EXCHANGE_NONE)
+        peer_want_exchange(&node->peers, peer);
+}
+
+int flow_add_light(struct gossip_node *node, struct peer *peer, enum message_kind kind,
+                   bool is_spare, struct wire_bytes message)
+{
+    struct packet model = {
+        .kind = kind, .is_spare = is_spare, .bytes = message.size + BOX_OVERHEAD};
+    struct flow *flow = flow_of(node, peer);
+    struct packet *packet;
+
+    if (flow == NULL)
+        return GOSSIP_ERR_NOMEM;
+    if (flow->light >= LIGHT_MAX || !flows_have_room(node)) {
+        give_up_light(node, peer);
+        return GOSSIP_OK;
+    }
+    packet = make_packet(node, &model, message.data, message.size);
+    if (packet == NULL)
+        return GOSSIP_ERR_NOMEM;
+    peer->acks = true;
+    flow->light++;
+    append(&flow->lost, packet);
+    stir(node, flow);
+    return GOSSIP_OK;
 }
 
 int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
@@ -677,7 +754,7 @@ static int send_next(struct gossip_node *node, struct flow *flow, struct packets
     struct wire_bytes message = {packet->message, packet->size};
     int error;
 
-    if (is_answer(packet))
+    if (is_answer(packet) || is_light(packet))
         return transmit(node, flow, packet, message);
     flow->pushes -= is_push(packet) ? packet->bytes : 0;
     error = send_once(node, flow, packet, message);
@@ -700,6 +777,11 @@ static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
             flow->is_paced = false;
             flow->congestion.round.was_full = true;
             return probe(node, flow, due_ms);
+        }
+        if (list->first != NULL && is_light(list->first) &&
+            node->flows.light_us / 1000 > node->now_ms) {
+            *due_ms = node->flows.light_us / 1000;
+            return GOSSIP_OK;
         }
         if (next_due(node, flow) > node->now_ms) {
             flow->is_paced = flow->send_us >= node->flows.rate_us;
@@ -726,6 +808,34 @@ static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
     return error < 0 || flow->open == 0 ? error : probe(node, flow, due_ms);
 }
 
+/* Takes out the parts of light pushes whose acks are overdue. Returns when the next one is. */
+static uint64_t review_light(struct gossip_node *node, struct flow *flow)
+{
+    struct packet *before = NULL;
+    uint64_t due_ms = UINT64_MAX;
+
+    for (struct packet *packet = flow->flying.first, *next; packet != NULL && flow->light > 0;
+         packet = next) {
+        next = packet->next;
+        if (!is_light(packet) || packet->due_ms > node->now_ms) {
+            due_ms = is_light(packet) ? least(due_ms, packet->due_ms) : due_ms;
+            before = packet;
+        } else if (!packet->is_spare && packet->repeats++ < LIGHT_REPEATS) {
+            append(&flow->lost, take(&flow->flying, before));
+        } else {
+            if (packet->is_spare) {
+                presence_note_closed(node, flow->peer);
+            } else {
+                give_up_light(node, flow->peer);
+                presence_note_unanswered(node, flow->peer, packet->sent_ms);
+            }
+            flow->light--;
+            destroy_packet(node, take(&flow->flying, before));
+        }
+    }
+    return due_ms;
+}
+
 /* Sends the ack and the parts that are due, and sets *due_ms likewise. */
 static int tend(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
 {
@@ -735,8 +845,10 @@ static int tend(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
         error = send_ack(node, flow, false);
     if (flow_is_answering(flow) && !slots_keep_answer(node, flow->peer))
         end_answer(node, flow);
+    review_light(node, flow);
     if (error >= 0)
         error = pump(node, flow, due_ms);
+    *due_ms = least(*due_ms, review_light(node, flow));
     if (flow->ack_ms != 0)
         *due_ms = least(*due_ms, flow->ack_ms);
     return error;

@@ -36,10 +36,12 @@ struct flow {
     struct packets lost;   /* Parts to send again. They go before the waiting ones. */
     struct packets flying; /* Sent and not yet acked, ascending by box counter. */
     size_t pushes;         /* Bytes of waiting that are pushes. */
+    size_t light;          /* Parts of light pushes that are not acked. */
     struct congestion congestion;
     uint64_t send_us;      /* When the pace allows the next part. */
     bool is_paced;         /* The next part waits for nothing but send_us. */
-    uint64_t acked;        /* All bytes so far. */
+    uint64_t acked;        /* All bytes so far, */
+    struct second lately;  /* and of the last two seconds. */
     uint64_t congested_ms; /* When a round last met a queue or lost much; 0: never. */
     uint64_t stirred_ms;   /* When a part or probe was last sent, or a part acked. */
     unsigned probes;       /* Requests for an ack that we have sent since a part was last acked. */
@@ -67,6 +69,7 @@ struct flow {
     /* Whether the answer has a slot on a narrow line, and since when: slots.h. */
     enum { SLOT_UNASKED, SLOT_HELD, SLOT_RESERVED, SLOT_NEEDLESS } slot;
     uint64_t slot_ms;
+    bool is_overdue; /* It has got its slot by waiting, so no better peer takes that away. */
     struct slot_wait {
         uint8_t author[GOSSIP_ID_SIZE];
         uint64_t first;  /* The event for which we turned the peer away; 0: none. */
@@ -118,6 +121,11 @@ int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t requ
 int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, size_t run_size,
                   struct wire_bytes message);
 
+/* The same for a part of a light push (light.h), which has this kind. Unless it is spare, it is
+ * repeated until the peer acks it. After a few times the node wakes, and begins an exchange. */
+int flow_add_light(struct gossip_node *node, struct peer *peer, enum message_kind kind,
+                   bool is_spare, struct wire_bytes message);
+
 /* The same for a chunk of a page. It is left out if one with this name still waits. */
 int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
                    struct wire_bytes message);
@@ -125,6 +133,12 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
 /* Returns whether a push to peer may go now. If not, drops the pushes that wait for it, and the
  * peer learns of the events by an exchange. */
 bool flow_admit_push(struct gossip_node *node, struct peer *peer);
+
+/* Whether peer has not yet acked some light push. */
+static inline bool flow_awaits_light(const struct peer *peer)
+{
+    return peer->flow != NULL && peer->flow->light > 0;
+}
 
 /* Drops the answer and the pushes that wait for peer. It asks again for what it still lacks. */
 void flow_drop_waiting(struct gossip_node *node, struct peer *peer);

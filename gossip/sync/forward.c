@@ -5,8 +5,13 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/candidates.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forwarder.h"
+#include "gossip/sync/gauge.h"
+#include "gossip/sync/light.h"
 #include "gossip/sync/uplink.h"
 
 enum {
@@ -16,10 +21,7 @@ enum {
      */
     SLOW_FACTOR = 4,
     SOUGHT_MS = 15000,
-    /* We want to know a forwarder, a monitor and a spare one. */
-    KNOWN_WANTED = 3,
-    SEEK_PAUSE_MS = 200,
-    REMEMBERED_MS = 600000, /* A failure as forwarder counts for so long. */
+    RETRY_MS = 200, /* Without a monitor, we choose again after this pause. */
     /* After so many failures in a row, the writer pushes directly for a pause that doubles. */
     FAILURES_MAX = 2,
     PAUSE_FIRST_MS = 10000,
@@ -32,117 +34,14 @@ enum {
     BACKLOG_SECONDS = 4,
 };
 
-static int ask(struct gossip_node *node, const struct peer *peer, enum forward_step step,
-               uint64_t seq)
+static int ask(struct gossip_node *node, struct peer *peer, enum forward_step step, uint64_t seq)
 {
     const uint8_t *author = node->authors.items[node->forwarding.author]->stored.id;
 
     return fitness_send(node, peer, (struct forward_message){step, author, seq});
 }
 
-/* ---- Choosing. ---- */
-
-static bool may_forward(const struct gossip_node *node, const struct peer *peer)
-{
-    enum forward_fitness fitness = fitness_of(node, peer);
-
-    if ((node->options.flags & GOSSIP_SINGLE_COPY) == 0)
-        return peer_is_there(peer) && fitness == FITNESS_WIDE;
-    return peer_is_there(peer) && fitness != FITNESS_UNKNOWN && fitness != FITNESS_UNABLE;
-}
-
-static bool hears_most(const struct gossip_node *node, const struct peer *forwarder)
-{
-    size_t others = 0;
-    size_t heard = 0;
-
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        const struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        if (peer != forwarder && peer_is_there(peer)) {
-            others++;
-            heard += !presence_are_apart(forwarder, peer);
-        }
-    }
-    return heard > 0 && 2 * heard >= others;
-}
-
-static uint64_t failed_ms(const struct gossip_node *node, const struct peer *peer)
-{
-    uint64_t ms = peer->forward.failed_ms;
-
-    return node->now_ms - ms < REMEMBERED_MS ? ms : 0;
-}
-
-static bool is_better(const struct gossip_node *node, const struct peer *a, const struct peer *b)
-{
-    if (b == NULL)
-        return true;
-    if (failed_ms(node, a) != failed_ms(node, b))
-        return failed_ms(node, a) < failed_ms(node, b);
-    if (fitness_of(node, a) != fitness_of(node, b))
-        return fitness_of(node, a) < fitness_of(node, b);
-    return a->near_ms < b->near_ms;
-}
-
-static bool suits_as_forwarder(const struct gossip_node *node, const struct peer *peer)
-{
-    return may_forward(node, peer) && peer->presence.missed == 0 && hears_most(node, peer);
-}
-
-static bool suits_as_monitor(const struct gossip_node *node, const struct peer *peer)
-{
-    return forward_covers(node, peer) && fitness_of(node, peer) != FITNESS_UNKNOWN &&
-           fitness_of(node, peer) != FITNESS_UNABLE;
-}
-
-static bool is_worth_asking(const struct gossip_node *node, const struct peer *peer)
-{
-    return fitness_is_worth_asking(node, peer) && hears_most(node, peer);
-}
-
-static bool may_answer(const struct gossip_node *node, const struct peer *peer)
-{
-    return fitness_is_asked(node, peer) || is_worth_asking(node, peer);
-}
-
-static struct peer *find_best(const struct gossip_node *node,
-                              bool (*suits)(const struct gossip_node *node,
-                                            const struct peer *peer))
-{
-    struct peer *best = NULL;
-
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        if (peer_is_there(peer) && is_better(node, peer, best) && suits(node, peer))
-            best = peer;
-    }
-    return best;
-}
-
-/* Asks the nearest peers how well they could forward, until enough good ones are known. */
-static int seek(struct gossip_node *node)
-{
-    size_t known = 0;
-    int error = GOSSIP_OK;
-
-    node->forwarding.seek_ms = node->now_ms + SEEK_PAUSE_MS;
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        const struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        known += peer_is_there(peer) && failed_ms(node, peer) == 0 &&
-                 (peer->fitness.level == FITNESS_WIDE || fitness_is_asked(node, peer));
-    }
-    for (; known < KNOWN_WANTED && error >= 0; known++) {
-        struct peer *peer = find_best(node, is_worth_asking);
-
-        if (peer == NULL)
-            break;
-        error = fitness_ask(node, peer);
-    }
-    return error;
-}
+/* ---- Handing events over. ---- */
 
 static uint64_t acked_by(const struct peer *peer)
 {
@@ -167,17 +66,17 @@ static bool choose(struct gossip_node *node)
 
     if (node->now_ms < forwarding->pause_ms)
         return false;
-    forwarding->forwarder = find_best(node, suits_as_forwarder);
+    forwarding->forwarder = candidates_find_forwarder(node);
     forwarding->state = forwarding->forwarder != NULL ? FORWARDING_IDLE : FORWARDING_DIRECT;
-    forwarding->monitor = find_best(node, suits_as_monitor);
+    forwarding->monitor = candidates_find_monitor(node);
     if (forwarding->monitor == NULL) {
         forwarding->state = FORWARDING_DIRECT;
-        forwarding->pause_ms = node->now_ms + SEEK_PAUSE_MS;
+        forwarding->pause_ms = node->now_ms + RETRY_MS;
         return false;
     }
     forwarding->watch = (struct forward_watch){.reached = forwarding->confirmed};
     forwarding->owed = (struct forward_debt){.seq = forwarding->confirmed};
-    forwarding->is_fresh = true;
+    forwarding->is_fresh = uplink_is_dear(node);
     return true;
 }
 
@@ -210,7 +109,7 @@ static void hand_on(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer_is_there(peer) && !forward_covers(node, peer))
+        if (peer_is_there(peer) && !candidates_is_covered(node, peer))
             peer_want_exchange(&node->peers, peer);
     }
 }
@@ -246,12 +145,18 @@ static void replace(struct gossip_node *node)
     uint64_t failures = ++forwarding->failures;
     uint64_t allowed = failures_allowed(node);
 
-    peer->forward.failed_ms = node->now_ms;
+    candidates_bar(node, peer);
     if (failures >= allowed && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
         forwarding->pause_ms =
             node->now_ms + (PAUSE_FIRST_MS << least(failures - allowed, PAUSE_DOUBLINGS));
     forwarding->handed_bytes += forwarding->owed.bytes;
     dismiss(node);
+    /* Small events are quicker by direct copies than by a second try. */
+    if (forwarding->is_light && !uplink_is_dear(node)) {
+        if (forwarding->confirmed < forwarding->handed)
+            forwarding->failed = forwarding->confirmed + 1;
+        return;
+    }
     forwarding->is_released = choose(node) && failures >= allowed;
     hand_on(node);
 }
@@ -259,9 +164,13 @@ static void replace(struct gossip_node *node)
 bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes)
 {
     struct forwarding *forwarding = &node->forwarding;
+    bool wants = candidates_are_wanted(node, bytes);
 
-    if (forwarding->state != FORWARDING_DIRECT &&
-        (author != forwarding->author || !uplink_is_dear(node))) {
+    /* Between events, a better forwarder takes over at no cost. */
+    if (forwarding->state == FORWARDING_IDLE && node->pace.is_remote &&
+        (light_is_small(node, bytes) || !candidates_may_forward(node, forwarding->forwarder)))
+        dismiss(node);
+    if (forwarding->state != FORWARDING_DIRECT && (author != forwarding->author || !wants)) {
         bool is_old_epoch = author != forwarding->author;
 
         dismiss(node);
@@ -269,7 +178,8 @@ bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uin
         if (is_old_epoch)
             hand_on(node);
     }
-    if (forwarding->state != FORWARDING_DIRECT && !may_forward(node, forwarding->forwarder))
+    if (forwarding->state != FORWARDING_DIRECT &&
+        !candidates_may_forward(node, forwarding->forwarder))
         replace(node);
     if (forwarding->state == FORWARDING_DIRECT) {
         forwarding->author = author;
@@ -277,13 +187,17 @@ bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uin
         forwarding->handed_bytes =
             uplink_is_narrow(node) ? BACKLOG_SECONDS * uplink_capacity(node) : 0;
         forwarding->is_released = false;
-        if (!uplink_is_dear(node) || !choose(node))
+        if (!wants || !choose(node))
             return false;
     }
     forwarding->handed = node->authors.items[author]->stored.have;
     forwarding->handed_bytes += bytes;
+    forwarding->is_light =
+        light_suits(node, bytes) && peer_can(forwarding->forwarder, CAN_TAKE_LIGHT_PUSHES);
     if (forwarding->state == FORWARDING_IDLE)
-        watch_now(forwarding, node->now_ms);
+        watch_now(forwarding, node->now_ms + (forwarding->is_light
+                                                  ? TICK_MS / 2 + 2 * forwarding->forwarder->near_ms
+                                                  : 0));
     return true;
 }
 
@@ -292,7 +206,7 @@ bool forward_is_sought(const struct gossip_node *node)
     if (!uplink_is_very_narrow(node) || node->forwarding.state != FORWARDING_DIRECT ||
         uplink_narrow_ms(node) >= SOUGHT_MS)
         return false;
-    return !node->receipts.is_hurried && find_best(node, may_answer) != NULL;
+    return !node->receipts.is_hurried && candidates_may_answer(node);
 }
 
 bool forward_take_change(struct gossip_node *node)
@@ -303,20 +217,13 @@ bool forward_take_change(struct gossip_node *node)
     return is_fresh && node->forwarding.state != FORWARDING_DIRECT;
 }
 
-bool forward_covers(const struct gossip_node *node, const struct peer *peer)
-{
-    const struct peer *forwarder = node_forwarder(node);
-
-    return forwarder != NULL && forwarder != peer && !presence_are_apart(forwarder, peer);
-}
-
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author, uint64_t first)
 {
     const struct forwarding *forwarding = &node->forwarding;
     struct forward_peer *forward = &peer->forward;
 
     if (author != forwarding->author || forwarding->state != FORWARDING_WATCHED ||
-        forwarding->is_released || !forward_covers(node, peer))
+        !uplink_is_dear(node) || forwarding->is_released || !candidates_is_covered(node, peer))
         return false;
     if (first > forwarding->confirmed)
         return true;
@@ -325,6 +232,14 @@ bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t aut
         forward->withheld_ms = node->now_ms;
     }
     return node->now_ms - forward->withheld_ms < WITHHELD_MS;
+}
+
+uint64_t forward_take_failed(struct gossip_node *node)
+{
+    uint64_t first = node->forwarding.failed;
+
+    node->forwarding.failed = 0;
+    return first;
 }
 
 uint64_t forward_stop(struct gossip_node *node)
@@ -409,15 +324,15 @@ static void judge(struct gossip_node *node)
 
     /* If the monitor lacks events, we cannot tell which of the two is at fault. */
     if (watch->monitor_strikes >= strikes_max || watch->monitor_misses >= strikes_max)
-        monitor->forward.failed_ms = node->now_ms;
+        candidates_bar(node, monitor);
     if (watch->monitor_misses >= strikes_max || !peer_is_there(monitor) ||
-        !suits_as_monitor(node, monitor)) {
-        forwarding->monitor = find_best(node, suits_as_monitor);
+        !candidates_may_monitor(node, monitor)) {
+        forwarding->monitor = candidates_find_monitor(node);
         watch->monitor_misses = 0;
         watch->monitor_strikes++;
     }
     if (watch->forwarder_strikes < strikes_max && watch->monitor_strikes < strikes_max &&
-        forwarding->monitor != NULL && may_forward(node, forwarding->forwarder))
+        forwarding->monitor != NULL && candidates_may_forward(node, forwarding->forwarder))
         return;
     uplink_note_carried(node, watch->rate);
     replace(node);
@@ -436,6 +351,10 @@ static int tick(struct gossip_node *node)
     if (forwarding->state != FORWARDING_WATCHED)
         return GOSSIP_OK;
     forwarding->tick_ms = node->now_ms + TICK_MS + 2 * near_ms(node);
+    /* The forwarder has acked all light pushes, so the monitor must have them by the next tick. */
+    if (forwarding->is_light && !flow_awaits_light(forwarding->forwarder) &&
+        watch->monitor_strikes == 0)
+        watch->reached = most(watch->reached, forwarding->handed);
     if (watch->reached > forwarding->confirmed) {
         watch->checked = watch->reached;
         watch->awaits_monitor = true;
@@ -453,7 +372,7 @@ static int tick(struct gossip_node *node)
 int forward_time(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
-    const struct peer *dismissed;
+    struct peer *dismissed;
     int error = GOSSIP_OK;
 
     if (forward_deadline(node) <= node->now_ms)
@@ -464,9 +383,10 @@ int forward_time(struct gossip_node *node)
         peer_is_there(dismissed))
         error = ask(node, dismissed, FORWARD_OFFER, 0);
     /* With the option we ask before the first write. Else only a node that writes asks. */
-    if (error >= 0 && node->now_ms >= forwarding->seek_ms && uplink_is_dear(node) &&
+    if (error >= 0 && node->now_ms >= forwarding->seek_ms &&
+        (uplink_is_dear(node) || node->pace.is_remote) &&
         (!uplink_is_narrow(node) || uplink_has_events(node)))
-        error = seek(node);
+        error = candidates_seek(node);
     return error;
 }
 
@@ -500,6 +420,8 @@ enum gossip_verdict forward_receive(struct gossip_node *node, uint32_t number, s
         *ret_error = forwarder_answer(node, peer, message);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
+    if (message.step == FORWARD_ANSWER + FORWARD_OFFER)
+        *ret_error = gauge_note_answer(node, message);
     if (forwarding->state == FORWARDING_DIRECT ||
         memcmp(message.author, node->authors.items[forwarding->author]->stored.id,
                GOSSIP_ID_SIZE) != 0)

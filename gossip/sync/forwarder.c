@@ -51,6 +51,21 @@ static void begin_passing(struct gossip_node *node, struct peer *writer, uint32_
         node->to_pass_on = (struct gossip_dot){author, first};
 }
 
+static uint32_t find_own_of(const struct gossip_node *node, const struct peer *writer,
+                            const uint8_t id[GOSSIP_ID_SIZE])
+{
+    uint32_t author = authors_find(&node->authors, id);
+
+    return author != NO_AUTHOR && is_own_of(node, writer, author) ? author : NO_AUTHOR;
+}
+
+void forwarder_note_pass(struct gossip_node *node, struct peer *writer,
+                         const uint8_t author[GOSSIP_ID_SIZE], uint64_t first)
+{
+    if (fitness_own(node) != FITNESS_UNABLE)
+        begin_passing(node, writer, find_own_of(node, writer, author), first);
+}
+
 static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t author,
                   uint64_t seq)
 {
@@ -68,18 +83,16 @@ static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t 
 
 int forwarder_answer(struct gossip_node *node, struct peer *writer, struct forward_message question)
 {
-    uint32_t author = authors_find(&node->authors, question.author);
+    uint32_t author = find_own_of(node, writer, question.author);
     uint64_t have = 0;
 
-    if (author != NO_AUTHOR && !is_own_of(node, writer, author))
-        author = NO_AUTHOR;
     if (author != NO_AUTHOR)
         have = author_have(node->authors.items[author]);
     if (question.step == FORWARD_PASS && fitness_own(node) != FITNESS_UNABLE)
         begin_passing(node, writer, author, question.seq);
     else
         writer->lease.until_ms = 0;
-    if (question.step == FORWARD_CHECK && have > 0)
+    if (question.step == FORWARD_CHECK && have > 0 && !node->authors.items[author]->came_light)
         sweep(node, writer, author, least(have, question.seq));
     return fitness_send(
         node, writer,

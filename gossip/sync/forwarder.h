@@ -20,7 +20,8 @@
  *   2. A peer can ask only for its own events.
  *   3. A new lease makes us push the events that we have already, but none of them twice.
  *   4. A monitor begins an exchange with each peer that may lack the events, so the forwarder
- * cannot leave single nodes out. It leaves a pause between two with the same peer.
+ *      cannot leave single nodes out. It leaves a pause between two with the same peer. Light
+ *      pushes have their own check (light.h).
  *
  * forwarder_check() asserts the first and the third.
  */
@@ -32,6 +33,10 @@
 /* Does what a writer asks, and answers. NOMEM. */
 int forwarder_answer(struct gossip_node *node, struct peer *writer,
                      struct forward_message question);
+
+/* A light push of writer asks us to pass on the author's events from first on. */
+void forwarder_note_pass(struct gossip_node *node, struct peer *writer,
+                         const uint8_t author[GOSSIP_ID_SIZE], uint64_t first);
 
 /* Whether writer has asked us to pass this author's events on. */
 bool forwarder_is_asked(const struct gossip_node *node, const struct peer *writer, uint32_t author);

@@ -43,6 +43,8 @@ enum {
     CALL_PAUSE_MS = 250,
     CALLED_MAX = 128, /* In one round; three rounds reach the largest tested cluster. */
     CALL_PATIENCE_MAX_MS = 2000,
+    /* What a node sends for two meetings: its own, and one that a peer begins. */
+    MEETING_BYTES = 6000,
     CROWD = 10, /* A node that meets more peers in a second is in a crowd. */
 };
 
@@ -194,6 +196,9 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     symptoms_note_proven(peer, boot_id);
     if (peer->holdings.is_reported)
         peer_forget_holdings(peer);
+    /* The path to a peer includes our own line, and the peer's may be as slow. */
+    if (is_new && peer->answers == 0)
+        peer->rtt_ms = most(peer->rtt_ms, 2 * uplink_trip_ms(node));
     if (is_new)
         peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS); /* It may be on another path now. */
     if (!peer->has_boot || peer->boot_id != boot_id) {
@@ -237,7 +242,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         return GOSSIP_OK;
     node_hearing_changed(node);
     reports_soon_of_all(node);
-    peer->in_step = false;
+    peer->in_step = peer->is_following = false;
     peer->shown = SHOWN_NOTHING;
     records_first_begin(peer);
     peer->advertise = node->options.advertised == NULL || node->options.advertised->port == 0
@@ -592,6 +597,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     memcpy(peer->token, greeting->message.token, GOSSIP_TOKEN_SIZE);
     *ret_error = greet_proven(node, number, &datagram->address, greeting->message.boot_id,
                               greeting->message.counter);
+    uplink_note_trip(node, peer);
     /* We send the peer's token back at once, so that the peer knows our address too. */
     peer_want_exchange(&node->peers, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
@@ -674,7 +680,8 @@ static int hello_due(struct gossip_node *node, struct target *target)
         return error;
     target->once = NULL;
     target->tries += !is_spared;
-    target->due_ms = node->now_ms + pace_jitter(node, target->interval_ms);
+    target->due_ms =
+        node->now_ms + pace_jitter(node, most(target->interval_ms, 4 * uplink_trip_ms(node)));
     target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
     /* Absent members take turns, so many of them cost as much as one. */
     if (absent_at(node, target) != NULL) {
@@ -717,6 +724,24 @@ static bool is_given_up(const struct gossip_node *node, const struct target *tar
     return false;
 }
 
+/* A meeting takes a slow line a second, and a newcomer learns of thirty members at once. So hellos
+ * to addresses that others have named take turns there. Puts the hello off if it must wait. */
+static bool may_greet(struct gossip_node *node, struct target *target)
+{
+    struct greeter *greeter = &node->greeter;
+
+    if (target->configured || target->urgent || target->once != NULL)
+        return true;
+    if (greeter->turn_ms > node->now_ms) {
+        target->due_ms = greeter->turn_ms;
+        return false;
+    }
+    greeter->turn_ms =
+        node->now_ms +
+        uplink_slow_ms(node, target->tries == 0 ? MEETING_BYTES : 2 * GOSSIP_HELLO_SIZE);
+    return true;
+}
+
 static int greet_targets(struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.target_count;) {
@@ -731,7 +756,7 @@ static int greet_targets(struct gossip_node *node)
             targets_remove(&node->peers, target);
             continue;
         }
-        error = hello_due(node, target);
+        error = may_greet(node, target) ? hello_due(node, target) : GOSSIP_OK;
         if (error < 0)
             return error;
         i++;

@@ -7,6 +7,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/neighbours.h"
 #include "gossip/sync/relay.h"
 #include "gossip/sync/reports.h"
 
@@ -27,6 +28,7 @@ enum {
     LAPSES_OF_NAT = 2,
     LAPSES_APART_MS = 1800000,
     GATEWAY_MS = 86400000,
+    UNPROVEN_MS = 240000,
     /* A member that we have lost but others hear gets this many hellos at the usual pace. After
      * that, all such members share about one hello every TURN_MS. */
     EAGER_HELLOS = 7,
@@ -98,10 +100,17 @@ static void forget_delays(struct gossip_node *node, struct peer *peer)
 /* A peer that answers after some misses shows that the network loses datagrams, so we raise the
  * doubt and allow more misses. Dead or cut-off peers never answer, and so do not slow down
  * detection. */
+void liveness_note_check(struct gossip_node *node)
+{
+    node->peers.hearing.doubt -= node->peers.hearing.doubt > 0;
+}
+
 void liveness_note_answer(struct gossip_node *node, struct peer *peer)
 {
     struct hearing *hearing = &node->peers.hearing;
 
+    hearing->gateway = presence_find_join(node);
+    hearing->has_gateway = hearing->gateway != NO_PEER;
     forget_delays(node, peer);
     hearing->doubt -= hearing->doubt > 0;
     hearing->doubt = (unsigned)most(
@@ -119,10 +128,51 @@ static void note_lapse(struct gossip_node *node, const struct peer *peer)
     hearing->lapses += hearing->lapses == 0 || hearing->lapsed != peer->number;
     hearing->lapsed = peer->number;
     hearing->lapsed_ms = node->now_ms;
-    if (hearing->lapses >= LAPSES_OF_NAT && presence_find_join(node) != NO_PEER) {
-        hearing->gateway = presence_find_join(node);
+    if (hearing->lapses >= LAPSES_OF_NAT && presence_find_join(node) != NO_PEER)
         hearing->gateway_ms = node->now_ms + GATEWAY_MS;
+}
+
+void liveness_note_box(struct gossip_node *node, struct peer *peer)
+{
+    struct hearing *hearing = &node->peers.hearing;
+    uint64_t idle_ms = node->now_ms - most(peer->sent_ms, peer->presence.heard_ms);
+
+    if (peer->state == GOSSIP_PEER_ALIVE && peer_is_far(peer) && idle_ms > hearing->open_ms) {
+        /* No NAT is before this node, so those tests may well have failed by chance. */
+        if (hearing->open_ms < NAT_MS && idle_ms >= NAT_MS)
+            peers_forget_closed(&node->peers);
+        hearing->open_ms = idle_ms;
     }
+    peer_note_heard(peer, node->now_ms);
+}
+
+/* Whether a NAT may be before this node. In its first minutes, no path has been idle for long
+ * enough to show that. */
+static bool may_have_nat(const struct gossip_node *node, uint64_t when_ms)
+{
+    const struct hearing *hearing = &node->peers.hearing;
+
+    return hearing->open_ms < NAT_MS && (when_ms < node->lasting.start.ms + UNPROVEN_MS ||
+                                         hearing->has_closed || when_ms < hearing->gateway_ms);
+}
+
+uint64_t liveness_deadline(const struct gossip_node *node)
+{
+    const struct peer *gateway = presence_gateway(node);
+    uint64_t due_ms;
+
+    if (gateway == NULL || !peer_is_far(gateway))
+        return UINT64_MAX;
+    due_ms =
+        gateway->sent_ms + most(node->peers.hearing.open_ms, KEEP_LEAST_MS + KEEP_LEAST_MS / 8);
+    return may_have_nat(node, due_ms) ? due_ms : UINT64_MAX;
+}
+
+int liveness_time(struct gossip_node *node)
+{
+    if (liveness_deadline(node) > node->now_ms)
+        return GOSSIP_OK;
+    return neighbours_send(node, node->peers.hearing.gateway, &(struct wire_spread){0});
 }
 
 void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker)
@@ -184,7 +234,8 @@ bool liveness_spares_hello(const struct gossip_node *node, const struct target *
  * more missed answers tell little, about this peer and about others. */
 static bool is_hard_to_hear(const struct peer *peer)
 {
-    return peer->answers * 4 < (peer->exchanges - peer->presence.missed) * 3;
+    return peer->answers * 4 <
+           (peer->exchanges - least(peer->exchanges, peer->presence.missed)) * 3;
 }
 
 /* A broken link or switch often takes several peers at once. So when one falls silent, the node
@@ -296,7 +347,7 @@ uint64_t liveness_patience(const struct gossip_node *node, const struct peer *pe
     if (peer->presence.suspicion == SUSPICION_HEARD_OF && peer->answers > 0 &&
         !is_hard_to_hear(peer))
         return patience;
-    if (peer->answers == 0)
+    if (peer->answers == 0 && peer->rtt_ms <= RTT_UNKNOWN_MS)
         return node->options.period_ms; /* We have not measured the round trip yet. */
     return most(patience, liveness_least_patience(node));
 }
@@ -318,13 +369,17 @@ int liveness_review(struct gossip_node *node, uint32_t number)
             peer_want_exchange(&node->peers, peer);
         return GOSSIP_OK;
     }
+    if (presence_is_tested(node, peer)) {
+        presence_note_closed(node, peer);
+        return GOSSIP_OK;
+    }
     peer_note_missed(peer);
     if (peer->presence.missed == 1) {
         peer->presence.quiet_ms =
             peer->presence.heard_ms < peer->asked_ms ? peer->asked_ms - peer->presence.heard_ms : 0;
         relay_missed(node, number);
     }
-    peer->in_step = false;
+    peer->in_step = peer->is_following = false;
     if (peer->presence.missed >= misses_allowed(node, peer))
         return fall_silent(node, number);
     peer_want_exchange(&node->peers, peer);

@@ -22,6 +22,17 @@ uint64_t liveness_least_patience(const struct gossip_node *node); /* For a peer 
 void liveness_note_answer(struct gossip_node *node, struct peer *peer);
 void liveness_note_met(struct gossip_node *node, struct peer *peer);
 
+/* A peer has answered a request that stands for an exchange (light.h). */
+void liveness_note_check(struct gossip_node *node);
+
+/* A valid box has come from peer. */
+void liveness_note_box(struct gossip_node *node, struct peer *peer);
+
+/* Until an idle path has shown that no NAT is before this node, it keeps the path from its gateway
+ * open. NOMEM. */
+int liveness_time(struct gossip_node *node);
+uint64_t liveness_deadline(const struct gossip_node *node);
+
 /* Whether to leave out a hello that is due, because other nodes hear the member there. */
 bool liveness_spares_hello(const struct gossip_node *node, const struct target *target);
 

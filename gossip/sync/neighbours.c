@@ -9,11 +9,14 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/relay.h"
+#include "gossip/sync/uplink.h"
 
 enum {
     /* We repeat the message that says whom we hear, so each peer gets four. At 30 % loss all four
      * are lost once in a hundred times. */
     REPEATS = 3,
+    /* A list has about 300 bytes, and may take an eighth of a slow line. */
+    TELLING_BYTES = 8 * 300,
     /* Up to this many former members are listed as not heard, for peers that do not yet know that
      * they are out. If there are more, we list none, since they would crowd out present members. */
     FORMER_LISTED = GOSSIP_SPREAD_IDS / 4,
@@ -252,6 +255,14 @@ int neighbours_time(struct gossip_node *node)
 
     if (!pace_take_telling(node))
         return GOSSIP_OK;
+    /* A slow line cannot tell all peers of each change while a crowd meets. */
+    if (node->now_ms <
+        node->pace.told_ms + uplink_slow_ms(node, TELLING_BYTES * node->pace.told_count)) {
+        node_hearing_changed(node);
+        return GOSSIP_OK;
+    }
+    node->pace.told_ms = node->now_ms;
+    node->pace.told_count = 0;
     set = unheard(node);
     for (size_t at = 0; at < node->peers.met_count; at++) {
         uint32_t i = node->peers.met[at];
@@ -268,6 +279,7 @@ int neighbours_time(struct gossip_node *node)
         }
         peer->spread.told = set;
         peer->spread.repeat = REPEATS;
+        node->pace.told_count++;
         error = tell(node, i);
         if (error < 0)
             return error;

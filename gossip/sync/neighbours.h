@@ -19,7 +19,7 @@
  *
  *   1. Changes wait for a second, so that one message has them all.
  *   2. A peer gets a first list only if it hears a node that we miss. After that it gets each
- * change.
+ *      change.
  *   3. A list names those that we hear or those that we miss, whichever are fewer, and has a bound.
  *   4. A list counts only if it came in a later box than the one before.
  *   5. If a peer misses a node that we hear, we ask that node soon: it may be gone, or lack events.

@@ -247,6 +247,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     peer->pull.more = false;
     peer->pull.brought = false;
     peer->pull.again = false;
+    peer->pull.is_light = false;
     peer->pull.records = record_count > 0 ? node->records.count : 0;
     peer->pull.has_refused = false;
     peer->pull.begun_ms = node->now_ms;
@@ -312,7 +313,9 @@ static int window_whole(struct gossip_node *node, uint32_t number)
         return GOSSIP_OK; /* The peer has no more than we do, whatever it claims. */
     has_filled = may_help && !peer->promise.has_failed;
     if (!peer->pull.more) {
-        peer_want_exchange(&node->peers, peer); /* The next exchange shows whether that was all. */
+        /* The next exchange shows whether that was all. */
+        if (!peer->pull.is_light)
+            peer_want_exchange(&node->peers, peer);
         return has_filled;
     }
     for (size_t i = 0; i < count; i++) {
@@ -356,6 +359,17 @@ static void postpone(struct gossip_node *node, uint32_t number)
     peer_stir(&node->peers, peer);
 }
 
+void pull_make_light(struct peer *peer)
+{
+    peer->pull.is_light = true;
+}
+
+void pull_note_ack(struct gossip_node *node, struct peer *peer)
+{
+    if (peer->pull.open && peer->pull.want_count > 0 && peer_is_far(peer))
+        postpone(node, peer->number);
+}
+
 static bool is_asked_for(const struct pull *pull, const struct wire_run_part *run)
 {
     for (size_t i = 0; i < pull->want_count; i++) {
@@ -369,10 +383,14 @@ static bool is_asked_for(const struct pull *pull, const struct wire_run_part *ru
 static bool note_run(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run,
                      bool is_new)
 {
+    struct peer *loser;
+
     if (is_new && (lacks_note_part(node, peer, run) ||
                    authors_tail(&node->authors, run->author) >= run->last))
         pull_note_progress(node);
-    peer->pull.open = claims_note_part(node, peer, run, is_new);
+    loser = claims_note_part(node, peer, run, is_new);
+    if (loser != NULL)
+        loser->pull.open = false;
     return peer->pull.open;
 }
 

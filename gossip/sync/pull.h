@@ -31,6 +31,12 @@ int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs
 int pull_note_part(struct gossip_node *node, uint32_t peer, const struct wire_part *part,
                    enum gossip_verdict verdict);
 
+/* The pull that has just begun asks for what light pushes wait for, so it wakes nobody. */
+void pull_make_light(struct peer *peer);
+
+/* The peer has asked for an ack, so it is sending an answer that may be stuck in its queue. */
+void pull_note_ack(struct gossip_node *node, struct peer *peer);
+
 /* Call this when something has come that events must wait for: records, or a floor's authors. */
 void pull_note_progress(struct gossip_node *node);
 

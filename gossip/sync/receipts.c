@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/clocks/uncovered.h"
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
@@ -10,7 +11,10 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/audit.h"
+#include "gossip/sync/light.h"
+#include "gossip/sync/liveness.h"
 #include "gossip/sync/pruned_branch.h"
 #include "gossip/sync/reports.h"
 #include "gossip/sync/uplink.h"
@@ -122,8 +126,10 @@ static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
 static bool needs_version(const struct gossip_node *node, const struct holdings *holdings,
                           bool is_long_ago)
 {
-    return (node->options.flags & GOSSIP_ASK_VERSIONS) != 0 && holdings->version == 0 &&
-           !holdings->seems_old && (holdings->asking.unanswered < VERSION_TRIES || is_long_ago);
+    return ((node->options.flags & GOSSIP_ASK_VERSIONS) != 0 ||
+            (node->pace.is_remote && is_long_ago && pace_has_events(node))) &&
+           holdings->version == 0 && !holdings->seems_old &&
+           (holdings->asking.unanswered < VERSION_TRIES || is_long_ago);
 }
 
 /* Whether we may ask a peer only to see if its revision has changed. Counts the question. */
@@ -305,24 +311,42 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
         return GOSSIP_DATAGRAM_MALFORMED;
     holdings_note_receipt(peer, flags, revision, cuts);
     holdings->asking.unanswered--;
+    if (holdings->asking.place == 0 && light_note_receipt(node, peer))
+        liveness_note_check(node);
     if (*ret_error >= 0)
         *ret_error =
             holdings->asking.place != 0 ? receipts_ask(node, number) : audit_review(node, number);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-static int ask_all(struct gossip_node *node)
+/* Whether the answer to our last request may still be on its way. */
+static bool is_awaited(const struct gossip_node *node, const struct peer *peer)
 {
-    struct receipts *receipts = &node->receipts;
+    return peer->holdings.asking.unanswered > 0 &&
+           node->now_ms - peer->holdings.asking.asked_ms < peer->near_ms + peer->near_ms / 2;
+}
+
+/* has_news: there are events about which no peer has been asked. */
+static int ask_doubtful(struct gossip_node *node, bool has_news)
+{
     int error = GOSSIP_OK;
 
     for (size_t at = 0; at < node->peers.met_count && error >= 0; at++) {
         uint32_t i = node->peers.met[at];
         const struct peer *peer = node->peers.items[i];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && is_in_doubt(node, &peer->holdings))
+        if (peer->state == GOSSIP_PEER_ALIVE && is_in_doubt(node, &peer->holdings) &&
+            (has_news || !is_awaited(node, peer)))
             error = receipts_ask(node, i);
     }
+    return error;
+}
+
+static int ask_all(struct gossip_node *node, bool has_news)
+{
+    struct receipts *receipts = &node->receipts;
+    int error = ask_doubtful(node, has_news);
+
     if (error >= 0)
         error = reports_want(node);
     receipts->due_ms =
@@ -333,7 +357,23 @@ static int ask_all(struct gossip_node *node)
 
 int receipts_time(struct gossip_node *node)
 {
-    return receipts_deadline(node) > node->now_ms ? GOSSIP_OK : ask_all(node);
+    bool is_checking = light_deadline(node) <= node->now_ms;
+    int error = GOSSIP_OK;
+
+    for (const struct peer *peer; error >= 0 && (peer = light_take_check(node)) != NULL;)
+        error = receipts_ask(node, peer->number);
+    /* Peers no longer show what they have by exchanges of their own. So a program that needs to
+     * know asks once the light pushes have ended, but no more than its exchanges would have. */
+    if (error >= 0 && is_checking && node->lasting.start.wants_receipts &&
+        node->now_ms - node->light.pushed_ms >= node->options.period_ms &&
+        node->now_ms >=
+            node->receipts.swept_ms + node_periods(node, (unsigned)node->peers.met_count / 4)) {
+        node->receipts.swept_ms = node->now_ms;
+        error = ask_doubtful(node, false);
+    }
+    if (error < 0 || node->receipts.due_ms == 0 || node->receipts.due_ms > node->now_ms)
+        return error;
+    return ask_all(node, false);
 }
 
 int receipts_follow(struct gossip_node *node)
@@ -342,10 +382,11 @@ int receipts_follow(struct gossip_node *node)
         return GOSSIP_OK;
     node->receipts.is_hurried = false;
     node->receipts.pause_ms = FIRST_PAUSE_MS;
-    return ask_all(node);
+    return ask_all(node, true);
 }
 
 uint64_t receipts_deadline(const struct gossip_node *node)
 {
-    return node->receipts.due_ms == 0 ? UINT64_MAX : node->receipts.due_ms;
+    return least(node->receipts.due_ms == 0 ? UINT64_MAX : node->receipts.due_ms,
+                 light_deadline(node));
 }

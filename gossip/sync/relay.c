@@ -4,6 +4,9 @@
 
 #include "gossip/state/state.h"
 #include "gossip/state/outbox.h"
+#include "gossip/base/least.h"
+#include "gossip/sync/fitness.h"
+#include "gossip/sync/uplink.h"
 
 enum {
     /* Up to this many peers, pushing to each of them costs no more, and each event arrives one step
@@ -12,6 +15,7 @@ enum {
     /* Each group gets a spare relay, because we notice a dead one only after a while. */
     RELAYS_WANTED = 2,
     ASKED_AT_MOST = 3,
+    RELAY_RATE = 1000000 / 8, /* A narrower line is a relay only for one that is about as narrow. */
 };
 
 unsigned relay_group(const uint8_t own[GOSSIP_ID_SIZE], const uint8_t other[GOSSIP_ID_SIZE])
@@ -44,6 +48,8 @@ enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t number,
         return GOSSIP_DATAGRAM_ACCEPTED; /* Each byte costs money here, so we do not agree. */
     node->peers.items[number]->spread.relay.delegates = true;
     *ret_error = say(node, number, MESSAGE_RELAY_AGREE);
+    if (*ret_error >= 0)
+        *ret_error = fitness_announce(node, node->peers.items[number]);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -61,10 +67,12 @@ enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t numbe
 }
 
 /* Whether we can rely on a peer as a relay: it has agreed, and it answers. */
-static bool is_relay(const struct peer *peer)
+static bool is_relay(const struct gossip_node *node, const struct peer *peer)
 {
     return peer->state == GOSSIP_PEER_ALIVE && peer->spread.relay.agrees &&
-           peer->presence.missed == 0 && !peer->has_left;
+           peer->presence.missed == 0 && !peer->has_left &&
+           (peer->fitness.rate == 0 ||
+            peer->fitness.rate >= least(uplink_rate(node) / 2, RELAY_RATE));
 }
 
 /* How many peers of each group are alive, and how many of these are relays. */
@@ -86,7 +94,7 @@ static size_t count_groups(const struct gossip_node *node, uint32_t left_out,
             continue;
         alive++;
         ret_groups->alive[group_of(node, peer)]++;
-        ret_groups->relays[group_of(node, peer)] += is_relay(peer);
+        ret_groups->relays[group_of(node, peer)] += is_relay(node, peer);
     }
     return alive;
 }
@@ -104,7 +112,7 @@ int relay_seek(struct gossip_node *node)
         unsigned group = group_of(node, peer);
         int error;
 
-        if (peer->state != GOSSIP_PEER_ALIVE || is_relay(peer) || groups.alive[group] < 2 ||
+        if (peer->state != GOSSIP_PEER_ALIVE || is_relay(node, peer) || groups.alive[group] < 2 ||
             groups.relays[group] >= RELAYS_WANTED || peer->spread.relay.asked == ASKED_AT_MOST)
             continue;
         peer->spread.relay.asked++;
@@ -126,7 +134,7 @@ void relay_missed(struct gossip_node *node, uint32_t number)
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];
 
-        if (is_relay(peer) && group_of(node, peer) == group) {
+        if (is_relay(node, peer) && group_of(node, peer) == group) {
             peer_want_exchange(&node->peers, peer);
             return;
         }
@@ -157,7 +165,7 @@ void relay_share_out(const struct gossip_node *node, uint32_t source, uint32_t w
             continue;
         if (groups.alive[group] == 1 || groups.relays[group] == 0) {
             ret_parts[i] = RELAY_FOR_IT;
-        } else if (is_relay(peer)) {
+        } else if (is_relay(node, peer)) {
             ret_parts[i] = RELAY_FOR_GROUP;
             groups.alive[group] = 0; /* The relay pushes to the other peers of the group. */
         }

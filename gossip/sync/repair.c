@@ -6,6 +6,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/light.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/spread.h"
 
@@ -119,6 +120,7 @@ static void drop_orphans(struct gossip_node *node)
 int repair_time(struct gossip_node *node)
 {
     bool is_waiting = false;
+    bool is_light = node->pace.is_remote;
 
     if (node->repair.due_ms > node->now_ms)
         return GOSSIP_OK;
@@ -139,6 +141,10 @@ int repair_time(struct gossip_node *node)
         error = pull_begin(node, i, needs, count, NULL, 0);
         if (error < 0)
             return error;
+        if (light_is_under_way(node, node->peers.items[i]))
+            pull_make_light(node->peers.items[i]);
+        else
+            is_light = false;
     }
     /* The peer that sent an event may not have what the event depends on. Then exchanges find it at
      * any other peer. After a while those of an idle node are enough. */
@@ -147,7 +153,7 @@ int repair_time(struct gossip_node *node)
         uint64_t delay_ms = next_delay(node);
 
         node->repair.due_ms = node->now_ms + delay_ms;
-        if (delay_ms < REPAIR_MAX_MS)
+        if (delay_ms < REPAIR_MAX_MS && !(is_light && delay_ms == REPAIR_MS))
             node_wake(node);
     } else if (node->runs.count > 0) {
         repair_plan(node);

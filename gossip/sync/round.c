@@ -7,6 +7,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/claims.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
@@ -80,7 +81,8 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
     if (peer->put_off_ms > peer->asked_ms)
         due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
                                peer->put_off_ms + node_periods(node, CROWD_PERIODS)));
-    if (!is_fixed && peer_leans(peer) && peer->in_step_number != node->delivery)
+    if (!is_fixed && peer_leans(peer) && peer->in_step_number != node->delivery &&
+        (node->light.pushed_ms == 0 || peer->asked_ms <= node->pace.woken_ms + peer_patience(peer)))
         due = least(due, peer->asked_ms + most(node->options.period_ms, uplink_least_pause(peer)));
     return most(due, flow_busy_until(node, peer));
 }
@@ -104,7 +106,7 @@ static bool is_candidate(const struct gossip_node *node, const struct peer *peer
     if (lacks_takes_nothing(node, peer) &&
         node->now_ms < peer->asked_ms + node_periods(node, STUCK_PAUSE_PERIODS))
         return false;
-    if (uplink_least_pause(peer) > 0 && node->now_ms < node->turns.slow_ms)
+    if (!uplink_has_turn(node, peer))
         return false; /* If all peers are slow, our own line is, and one pause is for all. */
     return !presence_leaves_to_gateway(node, peer);
 }
@@ -164,14 +166,13 @@ static int begin_period(struct gossip_node *node)
 
         if (peer == NO_PEER || !uplink_take_routine(node, ROUTINE_EXCHANGES, OPENING_BYTES))
             break;
-        if (uplink_least_pause(node->peers.items[peer]) > 0)
-            node->turns.slow_ms = node->now_ms + uplink_least_pause(node->peers.items[peer]);
+        uplink_take_turn(node, node->peers.items[peer]);
         error = exchange_begin(node, peer);
         if (error < 0)
             return error;
     }
     revocations_ask(node, CONFIRMED_AT_ONCE);
-    return GOSSIP_OK;
+    return claims_seek(node);
 }
 
 static int ask_the_wanted(struct gossip_node *node)
@@ -182,6 +183,8 @@ static int ask_the_wanted(struct gossip_node *node)
         int error;
 
         if (peer->check_ms != 0 && peer->check_ms <= node->now_ms) {
+            if (peer->check_ms == peer->light_check_ms)
+                presence_note_unanswered(node, peer, peer->holdings.asking.asked_ms);
             peer->check_ms = 0;
             peer_want_exchange(&node->peers, peer);
         }

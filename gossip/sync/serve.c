@@ -221,10 +221,19 @@ static int send_slices(struct gossip_node *node, const struct window *window, ui
             flows_take_burst(node, ROUTE_SIZE + size))
             error = route_send(node, peers[0], MESSAGE_BRANCH, window->route,
                                (struct wire_bytes){message, size});
-        for (size_t j = 0; j < peer_count && error >= 0 && window->route == NULL; j++)
-            error = flow_add_part(node, node->peers.items[peers[j]], request,
-                                  slice->offset == 0 ? (size_t)most(slice->size, 1) : 0,
-                                  (struct wire_bytes){message, size});
+        for (size_t j = 0; j < peer_count && error >= 0 && window->route == NULL; j++) {
+            struct peer *peer = node->peers.items[peers[j]];
+
+            if (window->copies != NULL && window->copies[j].kind != MESSAGE_PART &&
+                part.run.present)
+                error =
+                    flow_add_light(node, peer, window->copies[j].kind, window->copies[j].is_spare,
+                                   (struct wire_bytes){message, size});
+            else
+                error = flow_add_part(node, peer, request,
+                                      slice->offset == 0 ? (size_t)most(slice->size, 1) : 0,
+                                      (struct wire_bytes){message, size});
+        }
     }
     free(stream.bytes);
     return error;
@@ -590,6 +599,8 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
         *ret_error = serve_window(node, peer->flow, &copy);
     if (*ret_error >= 0 && copy.want_count < pull->want_count)
         *ret_error = fitness_tell(node, peer);
+    else if (*ret_error >= 0 && peer->flow->open > FEW_PARTS)
+        *ret_error = fitness_announce(node, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -630,12 +641,12 @@ enum gossip_verdict serve_branch(struct gossip_node *node, uint32_t peer, const 
 }
 
 int serve_push(struct gossip_node *node, uint32_t number, uint64_t first, size_t most,
-               const uint32_t *peers, size_t count)
+               const uint32_t *peers, const struct light_copy *copies, size_t count)
 {
     const struct author *author = node->authors.items[number];
     struct wire_want want = {
         .author = author->stored.id, .first = first, .last = author->stored.have};
-    struct window window = {.node = node};
+    struct window window = {.node = node, .copies = copies};
     struct offer *offer = &window.offers[0];
     int error;
 

@@ -7,6 +7,8 @@
 #include "gossip/members/route.h"
 #include "gossip/state/state.h"
 
+struct light_copy;
+
 enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
                                const struct wire_pull *pull, int *ret_error);
 
@@ -26,7 +28,7 @@ int serve_rest(struct gossip_node *node, uint32_t peer);
  * than most bytes, begins exchanges instead, and the peers ask for what they lack. IO, DAMAGED,
  * NOMEM. */
 int serve_push(struct gossip_node *node, uint32_t author, uint64_t first, size_t most,
-               const uint32_t *peers, size_t count);
+               const uint32_t *peers, const struct light_copy *copies, size_t count);
 
 /* Sends a record, or half a proof, that the peer has not asked for. NOMEM. */
 int serve_record(struct gossip_node *node, uint32_t peer, const uint8_t *id, const uint8_t *bytes,

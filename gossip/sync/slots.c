@@ -4,6 +4,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/sync/fitness.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/uplink.h"
 
@@ -45,35 +46,81 @@ static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
     return flow->slot == SLOT_HELD && flow_is_answering(flow);
 }
 
+static bool is_starting(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer != node_forwarder(node) &&
+           (peer->flow->slot == SLOT_UNASKED ||
+            node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
+}
+
 /* Whether a peer with a slot makes use of the line, or may be about to. */
 static bool uses_slot(const struct gossip_node *node, const struct peer *peer)
 {
-    return uplink_was_busy(node, least(peer->near_ms, START_MS)) ||
-           (peer != node_forwarder(node) &&
-            node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
+    return uplink_was_busy(node, least(peer->near_ms, START_MS)) || is_starting(node, peer);
+}
+
+/* How much of the line peer can pass on to others. */
+static uint64_t weight_of(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer == node_forwarder(node) ? uplink_capacity(node) : fitness_rate(peer) / 4 * 3;
+}
+
+/* The same for a peer with a slot. Once it has had time to begin, it counts only with what it
+ * takes, so no verdict and no promise keeps a third of the line idle. */
+static uint64_t load_of(const struct gossip_node *node, const struct peer *peer)
+{
+    if (is_starting(node, peer))
+        return weight_of(node, peer);
+    return least(weight_of(node, peer), uplink_share(node, peer->flow) / 2 * 3);
+}
+
+/* Whether other comes before peer. Among equals, the one with a slot does. */
+static bool precedes(const struct gossip_node *node, const struct peer *other,
+                     const struct peer *peer)
+{
+    if (other == node_forwarder(node))
+        return true;
+    return peer->flow->slot == SLOT_HELD ? fitness_outranks(node, other, peer)
+                                         : !fitness_outranks(node, peer, other);
+}
+
+/* Whether other has an answer from before the line was found narrow, and a better claim to a slot.
+ */
+static bool is_next(const struct gossip_node *node, const struct peer *other,
+                    const struct peer *peer)
+{
+    return other->flow != NULL && other->flow->slot == SLOT_UNASKED &&
+           flow_is_answering(other->flow) && fitness_outranks(node, other, peer);
 }
 
 /* Returns whether the line has room for an answer to peer. *ret_bytes is what the others with a
  * slot have under way. */
 static bool has_room(const struct gossip_node *node, const struct peer *peer, uint64_t *ret_bytes)
 {
-    uint64_t room = uplink_capacity(node) * (peer->near_ms + QUEUE_MS) / SECOND_MS;
+    uint64_t capacity = uplink_capacity(node);
+    uint64_t room = capacity * (peer->near_ms + QUEUE_MS) / SECOND_MS;
     uint64_t windows = 0;
-    bool is_heard = false;
+    uint64_t load = 0;
 
     *ret_bytes = 0;
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *other = node->peers.items[node->peers.met[i]];
         const struct flow *flow = other->flow;
+        uint64_t bytes;
 
-        if (other == peer || !holds_slot(node, other))
+        if (other == peer || !(holds_slot(node, other) || is_next(node, other, peer)))
             continue;
-        *ret_bytes += flow->waiting.bytes + flow->lost.bytes + flow->flying.bytes;
+        bytes = flow->waiting.bytes + flow->lost.bytes + flow->flying.bytes;
+        *ret_bytes += bytes;
+        if (!precedes(node, other, peer))
+            continue;
         /* Few acks can also mean that the line loses most of what we send. */
-        windows += uses_slot(node, other) ? WINDOW_LEAST : WINDOW_LEAST / 2;
-        is_heard = is_heard || (uses_slot(node, other) && !presence_are_apart(other, peer));
+        windows += least(bytes, uses_slot(node, other) ? WINDOW_LEAST : WINDOW_LEAST / 2);
+        if (!presence_are_apart(other, peer))
+            load += load_of(node, other);
     }
-    return peer == node_forwarder(node) || (!is_heard && windows <= room);
+    return peer == node_forwarder(node) ||
+           (windows <= room && load + least(weight_of(node, peer), load) / 2 <= capacity);
 }
 
 static bool asks_again(const struct slot_wait *wait, const struct wire_pull *pull)
@@ -141,6 +188,7 @@ bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struc
 
     if (pull->want_count > 0)
         uplink_judge(node);
+    peer->flow->is_overdue = false;
     peer->flow->slot = uplink_is_narrow(node) ? SLOT_NEEDLESS : SLOT_UNASKED;
     if (!uplink_is_narrow(node) || pull->want_count == 0)
         return true;
@@ -150,15 +198,23 @@ bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struc
     if (!is_overdue(node, peer, pull, bytes))
         return false;
     wind_up(node);
+    peer->flow->is_overdue = true;
     return grant(node, peer->flow);
 }
 
 bool slots_keep_answer(struct gossip_node *node, struct peer *peer)
 {
+    struct flow *flow = peer->flow;
+
     uplink_judge(node);
-    if (!uplink_is_narrow(node) || peer->flow->slot != SLOT_UNASKED)
+    if (!uplink_is_narrow(node) || flow->slot == SLOT_NEEDLESS || flow->is_overdue)
         return true;
-    return has_room(node, peer, &(uint64_t){0}) && grant(node, peer->flow);
+    if ((flow->waiting.first != NULL || flow->rest_count > 0) &&
+        !has_room(node, peer, &(uint64_t){0})) {
+        flow->slot = SLOT_UNASKED;
+        return false;
+    }
+    return flow->slot == SLOT_HELD || grant(node, flow);
 }
 
 void slots_note_end(const struct gossip_node *node, struct peer *peer)

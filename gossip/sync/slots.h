@@ -1,19 +1,22 @@
 /*
- * Upload slots: whom a narrow line (uplink.h) serves. Each flow has a least window, so flows to all
- * peers together would overrun the line, and hardly any run would arrive whole. A line that serves
- * few peers at a time finishes its runs, and those peers can serve the others.
+ * Upload slots: whom a narrow line (uplink.h) serves.
+ *
+ * Each flow has a least window, so flows to all peers together would overrun the line, and hardly
+ * any run would arrive whole. A line that serves few peers at a time finishes its runs, and those
+ * peers can serve the others.
  *
  * Pushes. New events go to as many peers as the line can carry, and always to the same ones. The
  * others learn of them by exchanges. A peer that hears none of the chosen ones gets pushes too.
  *
- * Answers. While the line is busy with the answer to one peer, the peers that hear this one get an
- * empty answer. Peers that do not hear each other, as in a star, are served side by side, as far as
- * their least windows fit the line. A peer needs no slot for events that it has written itself.
+ * Answers. A peer is served unless peers that it hears already pass on as much as the line carries.
+ * A peer with a clearly better line takes the slot of a worse one. Peers that do not hear each
+ * other, as in a star, are served side by side, as far as their least windows fit the line. A peer
+ * needs no slot for events that it has written itself.
  *
- * A peer with a slot may be slow, or keep the events to itself. So while the line is not busy, it
- * counts only with half a least window. And a peer that is turned away takes the slot if it still
- * asks for the same event after the line has had twice the time for what was under way, or has not
- * been busy for half a minute.
+ * A peer with a slot may be slow, or keep the events to itself. So after its first moments it
+ * counts only with what it takes, and a wrong verdict on the line turns nobody away for long. A
+ * peer that is turned away takes the slot if it still asks for the same event after the line has
+ * had twice the time for what was under way, or has not been busy for half a minute.
  */
 #ifndef GOSSIP_SLOTS_H
 #define GOSSIP_SLOTS_H

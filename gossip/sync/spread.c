@@ -7,12 +7,15 @@
 #include "gossip/history/deliver.h"
 #include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/state/state.h"
+#include "gossip/sync/candidates.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
 #include "gossip/sync/forwarder.h"
+#include "gossip/sync/light.h"
 #include "gossip/sync/neighbours.h"
 #include "gossip/sync/relay.h"
 #include "gossip/sync/serve.h"
@@ -62,23 +65,35 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-int spread_prune(struct gossip_node *node, uint32_t number, const struct wire_run_part *part)
+int spread_note_push(struct gossip_node *node, struct peer *peer, const struct wire_run_part *part,
+                     enum gossip_verdict verdict)
 {
-    uint32_t author = authors_find(&node->authors, part->author);
+    uint32_t number = authors_find(&node->authors, part->author);
+    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    uint32_t writer = author == NULL ? NO_PEER : peers_find_key(&node->peers, author->stored.key);
 
+    /* Our ack ends the sender's care, although we have not taken the events. */
+    if (node->step.is_light && verdict == GOSSIP_DATAGRAM_NO_ROOM)
+        node_wake(node);
+    if (node->step.is_light && author != NULL)
+        light_note_push(node, peer, author->stored.key);
     /* Answer only the last part of a run, and never the author itself, which pushes to all its
      * peers whatever they say. */
-    if (author == NO_AUTHOR || part->offset + part->data.size != part->size ||
-        memcmp(node->authors.items[author]->stored.key, node->peers.items[number]->certificate.key,
-               GOSSIP_KEY_SIZE) == 0)
+    if (verdict != GOSSIP_DATAGRAM_DUPLICATE || author == NULL ||
+        part->offset + part->data.size != part->size || writer == peer->number)
         return GOSSIP_OK;
-    return neighbours_send(node, number, &(struct wire_spread){.prune = part->author});
+    /* A light push may be a repeat, or come from a forwarder behind a spare copy. */
+    if (node->step.is_light && (author->source == peer->number || author->source == writer))
+        return GOSSIP_OK;
+    return neighbours_send(node, peer->number, &(struct wire_spread){.prune = part->author});
 }
 
 uint64_t spread_deadline(const struct gossip_node *node)
 {
     const struct spread_gathered *gathered = &node->gathered;
 
+    if (node->forwarding.failed != 0)
+        return node->now_ms;
     return gathered->first != 0 ? gathered->next_ms : UINT64_MAX;
 }
 
@@ -144,7 +159,7 @@ static void share_with_forwarder(const struct gossip_node *node, enum relay_part
         bool is_awaited = node->receipts.is_hurried && peer == node->forwarding.monitor;
 
         ret_parts[i] =
-            peer->state == GOSSIP_PEER_ALIVE && (is_awaited || !forward_covers(node, peer))
+            peer->state == GOSSIP_PEER_ALIVE && (is_awaited || !candidates_is_covered(node, peer))
                 ? RELAY_FOR_IT
                 : RELAY_NOTHING;
     }
@@ -218,7 +233,86 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         return error;
     if (audience != TO_THE_APART && limit == PUSH_MAX)
         limit = (size_t)most(receivers.room, limit);
-    return serve_push(node, number, first, limit, receivers.numbers, receivers.count);
+    return serve_push(node, number, first, limit, receivers.numbers, NULL, receivers.count);
+}
+
+/* How peer gets a light push; kind 0: not at all. */
+static struct light_copy choose_copy(struct gossip_node *node, const struct author *author,
+                                     enum audience audience, struct peer *peer)
+{
+    struct light_copy copy = {peer_can(peer, CAN_TAKE_LIGHT_PUSHES) ? MESSAGE_LIGHT_PUSH
+                                                                    : MESSAGE_PART};
+
+    if (!peer_is_there(peer) ||
+        memcmp(peer->certificate.key, author->stored.key, GOSSIP_KEY_SIZE) == 0)
+        return (struct light_copy){0};
+    if (audience == TO_THE_APART && !passes_on(node, author, peer)) {
+        /* The peer counts on another node, which may be gone. */
+        if (peer->number != author->source &&
+            presence_are_apart(node->peers.items[author->source], peer))
+            neighbours_plan_check(node, peer);
+        return (struct light_copy){0};
+    }
+    if (audience == TO_FORWARDER && peer == node_forwarder(node))
+        copy.kind = MESSAGE_LIGHT_PASS;
+    if (audience == TO_FORWARDER && candidates_is_covered(node, peer)) {
+        copy.is_spare = true;
+        if (!(node->receipts.is_hurried && peer == node->forwarding.monitor) &&
+            (!node->forwarding.is_spared || peer->presence.is_closed))
+            return (struct light_copy){0};
+    }
+    if (lacks_takes_nothing(node, peer))
+        copy.kind = MESSAGE_PART;
+    if (copy.kind == MESSAGE_PART && !copy.is_spare) {
+        node_wake(node);
+        if (audience == TO_THE_APART || neighbours_is_remote(node, peer))
+            neighbours_plan_check(node, peer);
+    }
+    return copy.kind == MESSAGE_PART && !flow_admit_push(node, peer) ? (struct light_copy){0}
+                                                                     : copy;
+}
+
+/* Whether a light push would reach all peers as it should. Older ones pass it on as relays. */
+static bool may_skip_relays(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer_is_there(peer) && peer->spread.relay.agrees &&
+            !peer_can(peer, CAN_TAKE_LIGHT_PUSHES))
+            return false;
+    }
+    return true;
+}
+
+/* Pushes the events of an author from first on as light ones, which need no relays. */
+static int push_light(struct gossip_node *node, uint32_t number, uint64_t first,
+                      enum audience audience)
+{
+    const struct author *author = node->authors.items[number];
+    size_t met = node->peers.met_count;
+    uint32_t *numbers = arena_alloc(&node->batch.arena, met * sizeof(*numbers) + 1);
+    struct light_copy *copies = arena_alloc(&node->batch.arena, met * sizeof(*copies) + 1);
+    bool has_light = false;
+    size_t count = 0;
+
+    if (numbers == NULL || copies == NULL)
+        return GOSSIP_ERR_NOMEM;
+    for (size_t i = 0; i < met; i++) {
+        numbers[count] = node->peers.met[i];
+        copies[count] = choose_copy(node, author, audience, node->peers.items[numbers[count]]);
+        if (copies[count].kind == 0)
+            continue;
+        has_light = has_light || copies[count].kind != MESSAGE_PART;
+        /* Exchanges, which repeat whom we hear, are rare among such pushes. */
+        if (copies[count].kind != MESSAGE_PART && neighbours_tell_again(node, numbers[count]) < 0)
+            return GOSSIP_ERR_NOMEM;
+        count++;
+    }
+    if (has_light)
+        light_note_push(node, NULL, author->stored.key);
+    return count == 0 ? GOSSIP_OK
+                      : serve_push(node, number, first, PUSH_MAX, numbers, copies, count);
 }
 
 /* Estimates how many different authors wrote the last deliveries, with a mask of 64 bits. */
@@ -272,7 +366,7 @@ static void clear_line(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && forward_covers(node, peer))
+        if (peer->state == GOSSIP_PEER_ALIVE && candidates_is_covered(node, peer))
             flow_drop_waiting(node, peer);
     }
     if (uplink_is_narrow(node))
@@ -284,7 +378,9 @@ static int push_own(struct gossip_node *node, bool may_wait)
 {
     struct spread_gathered *gathered = &node->gathered;
     uint64_t first = gathered->first;
+    enum audience audience;
     bool is_forwarded;
+    bool is_light;
     int error;
 
     if (first == 0)
@@ -296,12 +392,18 @@ static int push_own(struct gossip_node *node, bool may_wait)
         gathered->next_ms = node->now_ms + uplink_gather_ms(node);
         return GOSSIP_OK;
     }
+    is_light = may_wait && (is_forwarded ? node->forwarding.is_light
+                                         : light_suits(node, gathered->bytes) &&
+                                               !uplink_is_narrow(node) && may_skip_relays(node));
     gathered->first = 0;
     gathered->bytes = 0;
     gathered->next_ms =
         node->now_ms + most((uint64_t)GATHER_MS * active_authors(node), uplink_gather_ms(node));
-    error =
-        push_author(node, gathered->author, first, PUSH_MAX, is_forwarded ? TO_FORWARDER : TO_ALL);
+    if (!is_light && node->pace.is_remote)
+        node_wake(node);
+    audience = is_forwarded ? TO_FORWARDER : TO_ALL;
+    error = is_light ? push_light(node, gathered->author, first, audience)
+                     : push_author(node, gathered->author, first, PUSH_MAX, audience);
     return error < 0 ? error : push_causes(node);
 }
 
@@ -388,6 +490,15 @@ static int pass_on(struct gossip_node *node, uint32_t number)
 
     if (is_asked)
         uplink_note_events(node, bytes_in_batch(&node->batch, author));
+    if (author->came_light && author->source < node->peers.count) {
+        if (!is_asked ||
+            (light_suits(node, bytes_in_batch(&node->batch, author)) && may_skip_relays(node)))
+            return push_light(node, number, author->saved + 1, is_asked ? TO_ALL : TO_THE_APART);
+        node_wake(node);
+    }
+    if (node->pulls.pulled_ms == node->now_ms &&
+        light_suits(node, bytes_in_batch(&node->batch, author)))
+        light_note_missed(node, author->source);
     return push_author(node, number, author->saved + 1, PUSH_MAX, is_asked ? TO_ALL : TO_THE_APART);
 }
 
@@ -399,6 +510,13 @@ int spread_push(struct gossip_node *node)
     if (!node_keeps_events(node))
         return GOSSIP_OK; /* An observer holds no events to push. */
     clear_line(node);
+    first = forward_take_failed(node);
+    if (first != 0) {
+        int error = push_light(node, node->forwarding.author, first, TO_ALL);
+
+        if (error < 0)
+            return error;
+    }
     if (forwarder_take_request(node, &requested, &first)) {
         int error = push_author(node, requested, first, PUSH_MAX, TO_ALL);
 

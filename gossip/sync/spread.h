@@ -18,14 +18,16 @@
 #include "gossip/format/wire.h"
 
 struct gossip_node;
+struct peer;
 
 /* Notes whom a peer hears, and which author's events it gets from others. */
 enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t peer, struct reader message,
                                    int *ret_error);
 
-/* A peer has pushed a part of a run that this node already had. Tells the peer once for each run
- * that it need not push more events of that author. NOMEM. */
-int spread_prune(struct gossip_node *node, uint32_t peer, const struct wire_run_part *part);
+/* A peer has pushed a part of a run, with this verdict. If this node already had the run, tells the
+ * peer once that it need not push more events of that author. NOMEM. */
+int spread_note_push(struct gossip_node *node, struct peer *peer, const struct wire_run_part *part,
+                     enum gossip_verdict verdict);
 
 /* Call this when another member's event depends on this author's events up to seq, which were not
  * pushed to us. An author that does this often counts as "selective": see push_causes(). */

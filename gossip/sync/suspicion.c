@@ -22,6 +22,12 @@ enum {
     ASKED_AT_ONCE = 32,
 };
 
+static void plan_verdict(struct gossip_node *node, struct peer *peer, uint64_t due_ms)
+{
+    peer->presence.verdict_ms = due_ms;
+    node->peers.verdict_ms = least(node->peers.verdict_ms, due_ms);
+}
+
 /* Collects the ids of the peers in this state of suspicion, as many as fit into one message, and
  * resets their state, since the caller now asks about them. */
 static size_t collect(struct gossip_node *node, enum suspicion suspicion,
@@ -35,6 +41,10 @@ static size_t collect(struct gossip_node *node, enum suspicion suspicion,
         if (peer->presence.suspicion != suspicion)
             continue;
         peer_suspect(peer, SUSPICION_NONE);
+        /* The witnesses now ask the peer, and its verdict waits for them. */
+        if (suspicion == SUSPICION_CONFIRMING)
+            plan_verdict(node, peer,
+                         node->now_ms + (2 + presence_extra_tries(node)) * peer_patience(peer));
         memcpy(ids[count++], peer->certificate.node, GOSSIP_ID_SIZE);
     }
     return count;
@@ -95,12 +105,6 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t
             return error;
     }
     return GOSSIP_OK;
-}
-
-static void plan_verdict(struct gossip_node *node, struct peer *peer, uint64_t due_ms)
-{
-    peer->presence.verdict_ms = due_ms;
-    node->peers.verdict_ms = least(node->peers.verdict_ms, due_ms);
 }
 
 void suspicion_begin(struct gossip_node *node, struct peer *peer)
@@ -232,10 +236,9 @@ static int judge(struct gossip_node *node, uint32_t number)
             peer_suspect(peer, SUSPICION_BEGUN);
         return GOSSIP_OK;
     }
-    /* suspicion_time() asks the others now, and they ask the peer. */
+    /* suspicion_time() asks the others now, or soon if one message cannot name all. */
     if (peer->presence.suspicion == SUSPICION_CONFIRMING) {
-        peer->presence.verdict_ms =
-            node->now_ms + (2 + presence_extra_tries(node)) * peer_patience(peer);
+        peer->presence.verdict_ms = node->now_ms + GATHER_MS;
         return GOSSIP_OK;
     }
     if (presence_is_indirect(node, peer)) {

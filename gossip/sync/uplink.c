@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/sync/flow.h"
 
 enum {
@@ -20,7 +21,10 @@ enum {
     DEMAND_MS = 2000,
     FRAMED_PERCENT = 120, /* Events in full datagrams, by their own bytes. */
     ACK_LATE_MS = 1000,   /* An ack that takes so much longer than an exchange is overdue. */
-    MANY_FLOWS = 8,
+    MANY_FLOWS = 3,
+    /* A line from which nothing has come for the first time is down. Its flows need the second. */
+    DOWN_MS = 1000,
+    RECOVERY_MS = 4000,
     FADING_MOST = 32,  /* After so many seconds, next to nothing is left of a capacity. */
     ROUTINE_PART = 16, /* Each kind of routine may take one byte in so many. */
     ROUTINE_PAUSE_MOST_MS = 4000,
@@ -36,6 +40,10 @@ enum {
      * 256 kbit/s is soon full again. */
     DRAIN_MS = 20000,
     SLOW_RATE = 32000,
+    /* Below 400 kbit/s, meetings alone can fill a line. Until it is gauged, we assume that it
+     * carries so many bytes in a round trip. */
+    CONTROL_RATE = 50000,
+    FIRST_TRIP_BYTES = 4000,
 };
 
 /* Adds bytes to the count of the present second. */
@@ -48,7 +56,13 @@ static void count(struct second *second, uint64_t now_ms, uint64_t bytes)
     second->bytes += bytes;
 }
 
-void uplink_note_acked(struct gossip_node *node, uint64_t bytes)
+/* Whether a train has found a limit. */
+static bool is_limited(const struct uplink *uplink)
+{
+    return uplink->gauged_rate != 0 && uplink->gauged_rate != RATE_WIDE;
+}
+
+void uplink_note_acked(struct gossip_node *node, struct flow *flow, uint64_t bytes)
 {
     struct uplink *uplink = &node->uplink;
     uint64_t seconds = least((node->now_ms - uplink->acked.begun_ms) / SECOND_MS, FADING_MOST);
@@ -56,26 +70,94 @@ void uplink_note_acked(struct gossip_node *node, uint64_t bytes)
     /* The line may have got worse. A narrow one that is not full shows nothing of that. */
     for (uint64_t i = 0; i < seconds && (!uplink->is_narrow || uplink->is_full); i++)
         uplink->capacity -= uplink->capacity / 4;
+    if (is_limited(uplink))
+        uplink->capacity = most(uplink->capacity, uplink->gauged_rate / 4);
     count(&uplink->acked, node->now_ms, bytes);
+    count(&flow->lately, node->now_ms, bytes);
+    uplink->acked_bytes += bytes;
     /* Behind a full queue, the acks of two seconds can come in one. */
     uplink->capacity =
         most(uplink->capacity, uplink->is_narrow ? (uplink->acked.bytes + uplink->acked.before) / 2
                                                  : uplink->acked.bytes);
     if (2 * most(uplink->acked.bytes, uplink->acked.before) >= uplink->capacity)
         uplink->busy_ms = node->now_ms;
+    if (uplink->is_narrow)
+        uplink->full_rate = most(uplink->full_rate, uplink->capacity);
+}
+
+uint64_t uplink_share(const struct gossip_node *node, const struct flow *flow)
+{
+    uint64_t age_ms = node->now_ms - flow->lately.begun_ms;
+
+    if (age_ms >= 2 * SECOND_MS)
+        return 0;
+    return most(flow->lately.bytes, age_ms < SECOND_MS ? flow->lately.before : 0);
+}
+
+void uplink_note_gauged(struct gossip_node *node, uint64_t rate)
+{
+    struct uplink *uplink = &node->uplink;
+
+    /* The answers of a first meeting may have congested the lines of the peers. */
+    if (uplink->gauged_rate == 0 && uplink->is_needed_by_answers) {
+        uplink->is_narrow = false;
+        uplink->needed_ms = uplink->full_rate = 0;
+    }
+    uplink->gauged_rate = rate;
+}
+
+uint64_t uplink_rate(const struct gossip_node *node)
+{
+    const struct uplink *uplink = &node->uplink;
+
+    if (is_limited(uplink))
+        return most(uplink->gauged_rate, uplink->full_rate);
+    return uplink_was_narrow(node) && uplink->full_rate != 0 ? uplink->full_rate
+                                                             : uplink->gauged_rate;
+}
+
+uint64_t uplink_guess(const struct gossip_node *node)
+{
+    uint64_t rate = uplink_rate(node);
+
+    if (rate != 0)
+        return rate;
+    /* Few lines with a shorter round trip are slow, and few nodes that others are told to join. */
+    if (uplink_trip_ms(node) <= RTT_UNKNOWN_MS || presence_find_join(node) == NO_PEER)
+        return RATE_WIDE;
+    return (uint64_t)FIRST_TRIP_BYTES * SECOND_MS / uplink_trip_ms(node);
+}
+
+uint64_t uplink_acked(const struct gossip_node *node)
+{
+    return node->uplink.acked_bytes;
+}
+
+/* If the line loses nearly everything, no round of a flow ends. Acks stay out, and probes go
+ * unanswered. */
+static bool is_stalled(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct flow *flow = peer->flow;
+
+    return flow != NULL && (flow->probes >= 2 ||
+                            (peer->acks && flow->flying.bytes >= ACK_BYTES_PUSHED + ACK_BYTES &&
+                             node->now_ms - flow->unacked_ms > peer->near_ms + ACK_LATE_MS));
 }
 
 static bool is_congested(const struct gossip_node *node, const struct peer *peer, uint64_t since_ms)
 {
-    const struct flow *flow = peer->flow;
+    return is_stalled(node, peer) || (peer->flow != NULL && peer->flow->congested_ms > since_ms);
+}
 
-    if (flow == NULL)
-        return false;
-    /* If the line loses nearly everything, no round of a flow ends. Acks stay out, and probes go
-     * unanswered. */
-    return flow->congested_ms > since_ms || flow->probes >= 2 ||
-           (peer->acks && flow->flying.bytes >= ACK_BYTES_PUSHED + ACK_BYTES &&
-            node->now_ms - flow->unacked_ms > peer->near_ms + ACK_LATE_MS);
+/* Whether the flow to peer has about the rate of the peer's own uplink. Then the queue that it
+ * meets is probably at the peer's end. */
+static bool is_sated(const struct peer *peer)
+{
+    const struct congestion *congestion = &peer->flow->congestion;
+    uint64_t rate = congestion->window * SECOND_MS / (congestion->rtt_ms + 1);
+
+    return congestion->rtt_ms != 0 && 2 * rate >= peer->fitness.rate &&
+           rate <= 2 * peer->fitness.rate;
 }
 
 /* The alive peers, those that we have sent parts to since some time, and those whose flows were
@@ -84,6 +166,10 @@ struct census {
     size_t alive;
     size_t used;
     size_t congested;
+    size_t sated;        /* Of the used ones. They never count as congested. */
+    uint64_t bytes;      /* That wait in flows, or are on their way. */
+    uint64_t heard_ms;   /* When anything last came. */
+    uint64_t stalled_ms; /* From when on a stalled flow should have had acks; 0: none is. */
 };
 
 static struct census count_peers(const struct gossip_node *node, uint64_t since_ms)
@@ -92,12 +178,24 @@ static struct census count_peers(const struct gossip_node *node, uint64_t since_
 
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
+        const struct flow *flow = peer->flow;
 
         if (peer->state != GOSSIP_PEER_ALIVE)
             continue;
         census.alive++;
-        census.used += peer->flow != NULL && peer->flow->stirred_ms > since_ms;
-        census.congested += is_congested(node, peer, since_ms);
+        census.heard_ms = most(census.heard_ms, peer->presence.heard_ms);
+        if (flow == NULL)
+            continue;
+        census.used += flow->stirred_ms > since_ms;
+        census.sated += flow->stirred_ms > since_ms && is_sated(peer);
+        /* A small answer may meet a queue at the peer's end. Whether ours can take many of them is
+         * what the gauge has shown. */
+        census.congested += is_congested(node, peer, since_ms) && !is_sated(peer) &&
+                            (node->uplink.gauged_rate == 0 || flow->waiting.first != NULL ||
+                             flow->flying.bytes >= WINDOW_LEAST);
+        census.bytes += flow->waiting.bytes + flow->lost.bytes;
+        if (is_stalled(node, peer))
+            census.stalled_ms = most(census.stalled_ms, flow->unacked_ms + peer->near_ms);
     }
     return census;
 }
@@ -112,13 +210,20 @@ static uint64_t demand_rate(const struct gossip_node *node)
 
 static bool is_full(const struct gossip_node *node, struct census census)
 {
+    const struct uplink *uplink = &node->uplink;
     uint64_t rate_max = node->options.rate_max;
 
     /* Under this limit events wait in the node, and no flow meets a queue. */
     if (rate_max != 0 && census.alive > 1 && demand_rate(node) * census.alive > rate_max)
         return true;
+    /* A gauged line is full if it has over a second's work for several peers. */
+    if (is_limited(uplink) && census.used > 1 && census.bytes > uplink_rate(node))
+        return true;
+    /* A full line still brings something. What an outage has cost the flows shows nothing. */
+    if (uplink->down_ms != 0 && node->now_ms - uplink->down_ms < RECOVERY_MS)
+        return false;
     /* In a large cluster a node pushes only to some peers (relay.h). */
-    if (census.congested >= MANY_FLOWS && 4 * census.congested > 3 * census.used)
+    if (census.congested >= MANY_FLOWS && 3 * census.congested >= 2 * (census.used - census.sated))
         return true;
     return 2 * census.congested > census.alive;
 }
@@ -132,6 +237,31 @@ static uint64_t calm_ms(const struct gossip_node *node)
     return uplink->is_needed_by_answers ? ANSWERS_CALM_MS : CALM_MS;
 }
 
+static void become_narrow(struct gossip_node *node)
+{
+    struct uplink *uplink = &node->uplink;
+    uint64_t now_ms = node->now_ms;
+
+    if (uplink->is_narrow || uplink->capacity >= WIDE_RATE)
+        return;
+    if (is_limited(uplink))
+        uplink->capacity = most(uplink->capacity, uplink->gauged_rate / 4);
+    uplink->full_rate = most(uplink_was_narrow(node) ? uplink->full_rate : 0, uplink->capacity);
+    uplink->trials = uplink_was_narrow(node) ? uplink->trials + 1 : 0;
+    uplink->trial_ms = now_ms + (TRIAL_FIRST_MS << least(uplink->trials, TRIAL_DOUBLINGS));
+    uplink->is_narrow = true;
+    uplink->found_ms = uplink->needed_ms = now_ms;
+    uplink->is_needed_by_answers = uplink->written_ms != now_ms;
+}
+
+void uplink_note_copies(struct gossip_node *node, size_t copies)
+{
+    if (is_limited(&node->uplink) &&
+        node->uplink.written.bytes > 2 * PUSH_OVERHEAD + SMALL_BYTES / 4 &&
+        node->uplink.written.bytes * copies > uplink_rate(node))
+        become_narrow(node);
+}
+
 /* Flows count if they were congested within the last span_ms. */
 static void judge(struct gossip_node *node, uint64_t span_ms)
 {
@@ -143,17 +273,14 @@ static void judge(struct gossip_node *node, uint64_t span_ms)
         return;
     uplink->judged_ms = now_ms;
     census = count_peers(node, now_ms - least(now_ms, span_ms));
-    uplink->is_full = is_full(node, census);
+    if (census.stalled_ms >= census.heard_ms && now_ms - census.heard_ms >= DOWN_MS)
+        uplink->down_ms = now_ms;
+    uplink->is_full = is_full(node, census) && census.stalled_ms < census.heard_ms;
     /* After a quiet time, the first events must not prolong an old verdict. */
     if (now_ms - uplink->needed_ms >= calm_ms(node))
         uplink->is_narrow = false;
-    if (!uplink->is_narrow && uplink->is_full && uplink->capacity < WIDE_RATE) {
-        uplink->trials = uplink_was_narrow(node) ? uplink->trials + 1 : 0;
-        uplink->trial_ms = now_ms + (TRIAL_FIRST_MS << least(uplink->trials, TRIAL_DOUBLINGS));
-        uplink->is_narrow = true;
-        uplink->found_ms = uplink->needed_ms = now_ms;
-        uplink->is_needed_by_answers = uplink->written_ms != now_ms;
-    }
+    if (uplink->is_full)
+        become_narrow(node);
     if (!uplink->is_narrow)
         return;
     if (now_ms - uplink->written_ms < SECOND_MS &&
@@ -225,7 +352,9 @@ bool uplink_has_events(const struct gossip_node *node)
 
 uint64_t uplink_capacity(const struct gossip_node *node)
 {
-    return node->uplink.capacity;
+    const struct uplink *uplink = &node->uplink;
+
+    return most(uplink->capacity, is_limited(uplink) ? uplink->gauged_rate / 4 * 3 : 0);
 }
 
 void uplink_note_carried(struct gossip_node *node, uint64_t rate)
@@ -311,9 +440,42 @@ bool uplink_is_slow(const struct gossip_node *node)
     return node->uplink.patience_ms > GOSSIP_PROMISE_MS;
 }
 
+void uplink_note_trip(struct gossip_node *node, const struct peer *peer)
+{
+    struct uplink *uplink = &node->uplink;
+
+    if (uplink->nearest == NULL || uplink->nearest->state != GOSSIP_PEER_ALIVE ||
+        peer->near_ms < uplink->nearest->near_ms)
+        uplink->nearest = peer;
+    if (uplink->nearest == peer)
+        uplink->trip_ms = peer->near_ms < RTT_UNKNOWN_MS ? peer->near_ms : peer->rtt_ms;
+}
+
+uint64_t uplink_trip_ms(const struct gossip_node *node)
+{
+    return least(node->uplink.trip_ms, RTT_SLOW_MS);
+}
+
+uint64_t uplink_slow_ms(const struct gossip_node *node, uint64_t bytes)
+{
+    uint64_t rate = uplink_guess(node);
+
+    return rate >= CONTROL_RATE ? 0 : bytes * SECOND_MS / rate;
+}
+
 uint64_t uplink_least_pause(const struct peer *peer)
 {
     return peer->rtt_ms < RTT_SLOW_MS ? 0 : 2 * peer_patience(peer);
+}
+
+bool uplink_has_turn(const struct gossip_node *node, const struct peer *peer)
+{
+    return uplink_least_pause(peer) == 0 || node->now_ms >= node->uplink.turn_ms;
+}
+
+void uplink_take_turn(struct gossip_node *node, const struct peer *peer)
+{
+    node->uplink.turn_ms = most(node->uplink.turn_ms, node->now_ms + uplink_least_pause(peer));
 }
 
 void uplink_check(const struct gossip_node *node, const struct sample *sample)

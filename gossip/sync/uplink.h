@@ -1,31 +1,68 @@
 /*
- * The uplink: is the node's own line too narrow for what it sends? Congestion control sees each
- * peer alone (congestion.h), but a site has one line for all of them.
+ * The uplink: all that a node concludes about its own line.
  *
- * If the flows to most peers are congested at the same time, the queue is probably at our end. The
- * line then counts as narrow, and what the peers acked in the best second is its capacity. A narrow
- * writer gathers its events into full datagrams, and sends one copy of them (forward.h). A narrow
- * node serves few peers at a time (slots.h). The line also counts as narrow if direct pushes would
- * exceed options.rate_max.
+ * THE PROBLEM
  *
- * The line counts as wide again once direct pushes would have needed less than half of the capacity
- * for a while. The line itself may also get better, which only a trial shows. So a node that keeps
- * writing tries direct pushes again after two minutes, and then less and less often. It
- * puts the trial off while any of its flows is congested.
+ * Congestion control sees each peer alone (congestion.h), but a site has one line for all of them.
+ * If that line is full, the node must send fewer copies. If the queues are at the peers' ends
+ * instead, turning peers away only wastes the line.
+ *
+ * THE STATES
+ *
+ *   wide      The node pushes to all peers, and answers all.
+ *   narrow    It gathers its events into full datagrams, sends one copy of them (forward.h), and
+ *             serves few peers at a time (slots.h). Its capacity is the best second of acks.
+ *
+ * THE RULES
+ *
+ *   1. A line becomes narrow if the flows to most peers are congested together, if it has more than
+ *      a second's work by its gauged rate (gauge.h), or if direct pushes would exceed rate_max.
+ *   2. A flow that has about the rate of its peer's line is no evidence. Neither is an outage: a
+ *      full line still brings something.
+ *   3. A line is wide again once direct pushes would have needed less than half of it for a while.
+ *   4. Only a trial shows that a line has got better. A node that keeps writing tries direct pushes
+ *      after two minutes, and then less and less often, but not while a flow is congested.
+ *
+ * uplink_check() asserts that a narrow line has its trial planned.
  */
 #ifndef GOSSIP_UPLINK_H
 #define GOSSIP_UPLINK_H
 
 #include "gossip/state/state.h"
 
-/* A peer has acked so many bytes. */
-void uplink_note_acked(struct gossip_node *node, uint64_t bytes);
+/* The rate of a line of which nothing is known but that a train has found no limit. */
+enum { RATE_WIDE = INT32_MAX };
+
+/* Events that fit two datagrams together are small. */
+enum { SMALL_BYTES = 2048 };
+
+/* A train has found this rate (gauge.h). */
+void uplink_note_gauged(struct gossip_node *node, uint64_t rate);
+
+/* The bytes a second that the line carries, by all evidence; RATE_WIDE; or 0 if there is none. */
+uint64_t uplink_rate(const struct gossip_node *node);
+
+/* The same, but without evidence it is a careful guess from the round trip. */
+uint64_t uplink_guess(const struct gossip_node *node);
+
+/* All bytes that peers have acked so far. */
+uint64_t uplink_acked(const struct gossip_node *node);
+
+/* A peer has acked so many bytes of a flow. */
+void uplink_note_acked(struct gossip_node *node, struct flow *flow, uint64_t bytes);
+
+/* How much of the line a flow has lately taken in a second. */
+uint64_t uplink_share(const struct gossip_node *node, const struct flow *flow);
 
 /* The node has new events of this size for all its peers. Judges the line. */
 void uplink_note_events(struct gossip_node *node, uint64_t bytes);
 
 /* Judges the line, at most ten times a second. */
 void uplink_judge(struct gossip_node *node);
+
+/* The new events would need so many direct copies. If a gauged line cannot carry those in a second,
+ * it is narrow from now on, and need not be overrun first. */
+void uplink_note_copies(struct gossip_node *node, size_t copies);
 
 /* The narrow line has had no room for a peer, so it stays narrow for a while. */
 void uplink_note_full(struct gossip_node *node);
@@ -77,9 +114,20 @@ void uplink_measure_delay(struct gossip_node *node);
 uint64_t uplink_patience_ms(const struct gossip_node *node);
 bool uplink_is_slow(const struct gossip_node *node);
 
+/* The round trip to the nearest peer, of which our own line has a part; 0 if none is measured. */
+void uplink_note_trip(struct gossip_node *node, const struct peer *peer);
+uint64_t uplink_trip_ms(const struct gossip_node *node);
+
+/* How long a slow line takes for so many bytes; 0 on any other. */
+uint64_t uplink_slow_ms(const struct gossip_node *node, uint64_t bytes);
+
 /* The least pause between routine exchanges with peer. It is 0 unless its round trip is so long
  * that the line is probably narrow and full. Digests would then take much of it from the events. */
 uint64_t uplink_least_pause(const struct peer *peer);
+
+/* All such peers share that pause. Whether it allows an exchange with peer now; and one begins. */
+bool uplink_has_turn(const struct gossip_node *node, const struct peer *peer);
+void uplink_take_turn(struct gossip_node *node, const struct peer *peer);
 
 void uplink_check(const struct gossip_node *node, const struct sample *sample);
 

@@ -71,9 +71,16 @@ struct slice {
     bool is_introduction;               /* Introduces an author of which no event counts. */
 };
 
+/* How one peer gets a light push. */
+struct light_copy {
+    enum message_kind kind; /* MESSAGE_PART if the peer knows no light pushes. */
+    bool is_spare;          /* Another node brings the peer the same. */
+};
+
 struct window {
     struct gossip_node *node;
     const struct route *route; /* The header for each part, if others must forward it; else NULL. */
+    const struct light_copy *copies; /* For a light push, one for each receiver; else NULL. */
     struct offer offers[GOSSIP_WANTS_MAX];
     size_t offer_count;
     struct signed_record *witnesses[GOSSIP_WANTS_MAX]; /* Proofs in place of missing seals. */

@@ -1,4 +1,4 @@
-# Programs that measure. No test judges a figure.
+# Programs that measure. No test judges a real time.
 benchmark_page = executable('benchmark_page', 'page.c', 'players.c', 'node.c',
   dependencies: cmd_internal)
 
@@ -13,6 +13,11 @@ benchmarks += executable('benchmark_load', 'load.c', 'load_protocols.c', depende
 # That scripts/bench, chart.py and history.py run.
 scripts = {
   'bench': {'args': [tree, meson.project_build_root()], 'depends': [benchmarks, gossip_command]},
+  # Two small deployments of each kind of work. Their time is virtual, so a test may judge it.
+  'deployments': {
+    'args': ['--build', meson.project_build_root(), '--judge', '--seeds', '9,11,17,30,35,40,42,44'],
+    'depends': [gossip_command],
+  },
 }
 
 # meson test --benchmark NAME -v

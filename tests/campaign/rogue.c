@@ -109,11 +109,6 @@ struct rogue_stats rogue_stats(const struct world *world)
     return world->rogue != NULL ? world->rogue->stats : (struct rogue_stats){0};
 }
 
-static bool does(const struct rogue *rogue, enum world_wrong wrong)
-{
-    return (rogue->wrongs.kinds >> wrong & 1) != 0;
-}
-
 static uint64_t below(struct rogue *rogue, uint64_t bound)
 {
     return splitmix_below(&rogue->lots, bound);

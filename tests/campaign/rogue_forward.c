@@ -20,10 +20,12 @@ static uint64_t below(struct rogue *rogue, uint64_t bound)
 static void say(struct rogue *rogue, unsigned node, uint64_t step, const uint8_t *author,
                 uint64_t seq)
 {
-    uint8_t message[MESSAGE_SIZE] = {(uint8_t)step, FITNESS_WIDE};
+    static const uint64_t rates[] = {0, 0, 1, 1000000, INT32_MAX, UINT32_MAX};
+    uint8_t message[MESSAGE_SIZE + 4] = {(uint8_t)step, FITNESS_WIDE};
 
     memcpy(message + 2, author, GOSSIP_ID_SIZE);
     put_fixed(message + 2 + GOSSIP_ID_SIZE, seq, 8);
+    put_fixed(message + MESSAGE_SIZE, rates[below(rogue, sizeof(rates) / sizeof(rates[0]))], 4);
     rogue_say(rogue, node, MESSAGE_FORWARD, message, sizeof(message));
 }
 

@@ -69,6 +69,9 @@ void rogue_say(struct rogue *rogue, unsigned node, enum message_kind kind, const
     size_t plain_size = 1 + size;
 
     assert(plain_size + (kind == MESSAGE_DIGEST ? GOSSIP_SIGNATURE_SIZE : 0) <= sizeof(plain));
+    /* Whatever it pushes or answers, it may call a light push. */
+    if (kind == MESSAGE_PART && does(rogue, WRONG_FORWARDS) && header.counter % 3 != 0)
+        kind = header.counter % 3 == 1 ? MESSAGE_LIGHT_PUSH : MESSAGE_LIGHT_PASS;
     plain[0] = (uint8_t)kind;
     if (size > 0)
         memcpy(plain + 1, message, size);

@@ -125,4 +125,9 @@ void rogue_answer_forward(struct rogue *rogue, unsigned node, struct reader requ
 
 void rogue_clear_author(struct rogue_author *author);
 
+static inline bool does(const struct rogue *rogue, enum world_wrong wrong)
+{
+    return (rogue->wrongs.kinds >> wrong & 1) != 0;
+}
+
 #endif

@@ -285,7 +285,7 @@ GUARD(copy_that_cannot_spare_the_other_branch_has_no_key)
         for (int i = 1; i < GOSSIP_BESIDE_MAX + is_over; i++)
             OK(try_publish(n1, &(struct publish_terms){.key = "a", .has_context = true}, 1));
         OK(gossip_node_take(n1, &effects));
-        OK(serve_push(n1, n1->self, 2, SIZE_MAX / 2, &(uint32_t){0}, 1));
+        OK(serve_push(n1, n1->self, 2, SIZE_MAX / 2, &(uint32_t){0}, NULL, 1));
         carry(n1, n2, MESSAGE_PART);
         prune_all_but(n2, 0);
         reload(n1)->amnesia.start = START_OVER;

@@ -215,6 +215,26 @@ static void write_rare_messages(const char *directory)
     write_program(directory, "time", program, size);
 }
 
+static void write_light_pushes(const char *directory)
+{
+    static const uint8_t zeros[GOSSIP_SIGNATURE_SIZE];
+    const struct wire_part part = {.run = {.present = true,
+                                           .author = zeros,
+                                           .first = 1,
+                                           .last = 1,
+                                           .size = 2,
+                                           .previous = zeros,
+                                           .data = {zeros, 1}}};
+    uint8_t program[1024];
+    uint8_t message[256];
+    size_t message_size = 1 + wire_encode_part(&part, message + 1, sizeof(message) - 1);
+    size_t size = 0;
+
+    for (message[0] = MESSAGE_LIGHT_PUSH; message[0] <= MESSAGE_LIGHT_PASS; message[0]++)
+        add_bytes(program, &size, MESSAGE, message, message_size);
+    write_program(directory, "light", program, size);
+}
+
 static void write_beacons(const char *directory)
 {
     /* clang-format off */
@@ -302,6 +322,7 @@ int main(int argc, char **argv)
     write_by_hand(recorder.directory);
     write_trees(recorder.directory);
     write_rare_messages(recorder.directory);
+    write_light_pushes(recorder.directory);
     write_beacons(recorder.directory);
     write_with_partner(recorder.directory);
     return 0;

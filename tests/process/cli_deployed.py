@@ -273,7 +273,11 @@ class ProxyTest(Fixture):
             with contextlib.suppress(gossip_node.Away):
                 return python.put(key, b"v", once=key)
 
-        keys = []
+        # Only a stream that has begun outlasts its node.
+        keys = ["first"]
+        self.assertTrue(by_command(keys[0]))
+        seen = [event.key for event in next(events)]
+        self.await_shown(keys[0], "view", "watch")
         for number in range(20):
             put = (by_command, by_python)[number % 2]
             killer = threading.Timer(lots.random() * 0.05, self.node.process.kill)
@@ -293,7 +297,6 @@ class ProxyTest(Fixture):
         self.assertEqual([json.loads(line)["key"] for line in self.lines("watch")], keys)
         self.assertEqual(sorted({line.split("\t")[1] for line in self.lines("view") if line.startswith("put")}), keys)
         wait_until(lambda: list(view) == keys, "the view of Python")
-        seen = []
         while len(seen) < len(keys):
             seen += [event.key for event in next(events)]
         self.assertEqual(seen, keys)

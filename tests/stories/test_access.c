@@ -133,6 +133,9 @@ static struct world *begin_metered(struct story *story, unsigned also_metered)
     for (unsigned i = 0; i < NODES; i++) {
         if (i < also_metered || i == SITE)
             core_of(world, i)->options.flags |= GOSSIP_SINGLE_COPY;
+        /* What the nodes have told each other is from before they had the option. */
+        for (size_t j = 0; j < NODES - 1; j++)
+            core_of(world, i)->peers.items[j]->fitness = (struct fitness){0};
     }
     world_run(world, 5 * STORY_MINUTE_MS);
     return world;
@@ -565,7 +568,7 @@ static void answer_that_does_not_flow_is_cut(struct story *story)
 
     assert_true(world_publish(world, SITE, payload, sizeof(payload)));
     assert_true(world_run_until(world, world_agrees, 5 * STORY_MINUTE_MS));
-    world_run(world, STORY_SECOND_MS);
+    world_run(world, 5 * STORY_SECOND_MS); /* No slot is reserved any more. */
     assert_true(site->uplink.is_narrow);
     pull.wants[0] = (struct wire_want){
         .author = site->authors.items[site->self]->stored.id, .first = seq, .last = seq};

@@ -1,0 +1,74 @@
+/* How a node measures its uplink. Each case tests one rule, in a halted world (halted.h). */
+#include "gossip/sync/gauge.h"
+#include "tests/core/halted_far.h"
+
+/* Lets n1 send the train that is due. Returns the number of its questions. */
+static size_t send_train(void)
+{
+    lose_mail();
+    pass(n1, gauge_deadline(n1) - n1->now_ms);
+    OK(gauge_time(n1));
+    return count_sent(n1, NULL, MESSAGE_FORWARD);
+}
+
+/* All answers come, those behind the ballast so much later. */
+static void answer_train(uint64_t gap_ms)
+{
+    uint8_t name[GOSSIP_ID_SIZE] = {0};
+
+    put_fixed(name, n1->gauge.name, 8);
+    for (unsigned i = 0; i < 3 * GAUGE_SECTIONS; i++) {
+        name[8] = (uint8_t)(i / 3);
+        pass(n1, i == 3 ? gap_ms : 0);
+        OK(gauge_note_answer(n1, (struct forward_message){.author = name}));
+    }
+}
+
+GUARD(limit_is_measured_twice_and_the_greater_rate_counts)
+{
+    halt_far();
+    gauge_review(n1, peer_of(n1, n2));
+    assert_int_equal(send_train(), 9);
+    answer_train(100);
+    assert_in_range(uplink_rate(n1), 30000, 36000);
+    assert_int_equal(send_train(), 9);
+    answer_train(1000);
+    assert_in_range(uplink_rate(n1), 30000, 36000);
+    assert_int_equal(gauge_deadline(n1), UINT64_MAX);
+}
+
+GUARD(idle_node_sends_no_second_train)
+{
+    halt_far();
+    gauge_review(n1, peer_of(n1, n2));
+    send_train();
+    answer_train(0);
+    assert_int_equal(uplink_rate(n1), RATE_WIDE);
+    pass(n1, 2 * STORY_HOUR_MS);
+    gauge_review(n1, peer_of(n1, n2));
+    assert_int_equal(gauge_deadline(n1), UINT64_MAX);
+}
+
+GUARD(near_and_old_peers_get_no_train)
+{
+    halt(4);
+    gauge_review(n1, peer_of(n1, n2));
+    assert_int_equal(gauge_deadline(n1), UINT64_MAX);
+
+    halt_far();
+    for (size_t i = 0; i < n1->peers.count; i++)
+        n1->peers.items[i]->holdings.version = GOSSIP_VERSION_NUMBER(0, 6, 0);
+    gauge_review(n1, peer_of(n1, n2));
+    assert_int_equal(send_train(), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(limit_is_measured_twice_and_the_greater_rate_counts),
+        GUARD_TEST(idle_node_sends_no_second_train),
+        GUARD_TEST(near_and_old_peers_get_no_train),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

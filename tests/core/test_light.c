@@ -1,0 +1,80 @@
+/* When pushes are light, and what follows from their acks. Each case tests one rule, in a halted
+ * world (halted.h). */
+#include "gossip/sync/flow.h"
+#include "gossip/sync/receipts.h"
+#include "tests/core/halted_far.h"
+
+GUARD(push_is_light_only_to_far_peers_that_know_it)
+{
+    enum { FAR, OLD, NEAR, EXPERIMENT, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        halt_far();
+        for (size_t i = 0; i < n1->peers.count && why == NEAR; i++)
+            n1->peers.items[i]->near_ms = 1;
+        if (why == OLD)
+            peer_of(n1, n2)->holdings.version = GOSSIP_VERSION_NUMBER(0, 6, 0);
+        n1->lasting.without = why == EXPERIMENT ? WITHOUT_SLOWDOWN : 0;
+        light_review(n1);
+        put(n1, NULL);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_LIGHT_PUSH), why == FAR);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_PART), why != FAR);
+    }
+}
+
+GUARD(ack_stops_the_repeats_and_is_no_receipt)
+{
+    uint64_t confirmed;
+
+    halt_far();
+    confirmed = peer_of(n1, n2)->in_step_number;
+    put(n1, NULL);
+    assert_int_equal(carry(n1, n2, MESSAGE_LIGHT_PUSH), GOSSIP_DATAGRAM_ACCEPTED);
+    commit(n2);
+    assert_int_equal(carry(n2, n1, MESSAGE_ACK), GOSSIP_DATAGRAM_ACCEPTED);
+    lose_mail();
+    pass(n1, STORY_SECOND_MS);
+    OK(flows_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_LIGHT_PUSH), 0);
+    assert_int_equal(count_sent(n1, n3, MESSAGE_LIGHT_PUSH), 1);
+    assert_int_equal(peer_of(n1, n2)->in_step_number, confirmed);
+    assert_true(gossip_vclock_get(&peer_of(n1, n2)->holdings.clock, n1->self) < 2);
+}
+
+GUARD(exchange_follows_the_second_repeat)
+{
+    halt_far();
+    put(n1, NULL);
+    for (int i = 0; i < 5; i++) {
+        pass(n1, STORY_SECOND_MS);
+        OK(flows_time(n1));
+    }
+    assert_int_equal(count_sent(n1, n2, MESSAGE_LIGHT_PUSH), 3);
+    assert_true(peer_wants_exchange(peer_of(n1, n2)));
+}
+
+GUARD(checks_end_when_nothing_is_new)
+{
+    unsigned checks = 0;
+
+    halt_far();
+    assert_int_equal(light_deadline(n1), UINT64_MAX);
+    put(n1, NULL);
+    for (; checks < 100 && light_deadline(n1) != UINT64_MAX; checks++) {
+        pass(n1, light_deadline(n1) - n1->now_ms);
+        OK(receipts_time(n1));
+    }
+    assert_in_range(checks, 2, 6);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(push_is_light_only_to_far_peers_that_know_it),
+        GUARD_TEST(ack_stops_the_repeats_and_is_no_receipt),
+        GUARD_TEST(exchange_follows_the_second_repeat),
+        GUARD_TEST(checks_end_when_nothing_is_new),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

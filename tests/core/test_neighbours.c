@@ -1,0 +1,58 @@
+/* What nodes tell each other of whom they hear. Each case tests one rule, in a halted world
+ * (halted.h). */
+#include "gossip/members/presence.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/neighbours.h"
+#include "tests/core/halted.h"
+
+static void note_list(uint64_t counter, size_t missed)
+{
+    struct wire_spread spread = {.misses = {n3->identity->node, missed * GOSSIP_ID_SIZE}};
+
+    n1->step.box_counter = counter;
+    OK(neighbours_note(n1, peer_of(n1, n2)->number, &spread));
+}
+
+GUARD(list_counts_only_from_a_later_box)
+{
+    halt(3);
+    note_list(1001, 1);
+    note_list(1000, 0);
+    assert_false(presence_peer_hears(&peer_of(n1, n2)->spread, n3->identity->node));
+    note_list(1002, 0);
+    assert_true(presence_peer_hears(&peer_of(n1, n2)->spread, n3->identity->node));
+}
+
+GUARD(only_a_peer_that_hears_a_missed_node_gets_the_list)
+{
+    for (int misses_too = 0; is_case(misses_too, 2); misses_too++) {
+        halt(3);
+        note_list(1000, (size_t)misses_too);
+        peer_of(n1, n2)->spread.told = 0;
+        peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        node_hearing_changed(n1);
+        pass(n1, 2 * STORY_SECOND_MS);
+        OK(neighbours_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), !misses_too);
+    }
+}
+
+GUARD(quiet_node_that_a_peer_misses_is_asked_at_once)
+{
+    halt(3);
+    pass(n1, STORY_MINUTE_MS);
+    peer_of(n1, n3)->check_ms = 0;
+    note_list(1000, 1);
+    assert_int_equal(peer_of(n1, n3)->check_ms, n1->now_ms);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(list_counts_only_from_a_later_box),
+        GUARD_TEST(only_a_peer_that_hears_a_missed_node_gets_the_list),
+        GUARD_TEST(quiet_node_that_a_peer_misses_is_asked_at_once),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,71 @@
+/* What a node concludes about its own line. Each case tests one rule, in a halted world (halted.h).
+ */
+#include "tests/core/halted_far.h"
+#include "tests/core/halted_talk.h"
+
+/* n1 has sent much to all peers, and their flows have been in this state for two seconds. */
+static void stall_flows(bool is_heard)
+{
+    halt_far();
+    for (size_t i = 0; i < n1->peers.count; i++) {
+        struct peer *peer = n1->peers.items[i];
+
+        OK(flow_begin_answer(n1, peer, REQUEST));
+        OK(flow_add_part(n1, peer, REQUEST, false, large));
+    }
+    OK(flows_time(n1));
+    pass(n1, 2 * STORY_SECOND_MS);
+    for (size_t i = 0; i < n1->peers.count; i++) {
+        n1->peers.items[i]->flow->probes = 2;
+        n1->peers.items[i]->flow->unacked_ms = n1->now_ms - 2 * STORY_SECOND_MS;
+        if (is_heard)
+            peer_note_heard(n1->peers.items[i], n1->now_ms);
+    }
+}
+
+GUARD(outage_is_no_evidence_of_a_narrow_line)
+{
+    for (int is_heard = 0; is_case(is_heard, 2); is_heard++) {
+        stall_flows(is_heard);
+        uplink_judge(n1);
+        assert_int_equal(uplink_is_narrow(n1), is_heard);
+    }
+}
+
+GUARD(flow_at_the_rate_of_its_peer_is_no_evidence)
+{
+    stall_flows(true);
+    for (size_t i = 0; i < n1->peers.count; i++) {
+        struct peer *peer = n1->peers.items[i];
+
+        peer->flow->congestion.rtt_ms = FAR_MS;
+        peer->fitness.rate = peer->flow->congestion.window * STORY_SECOND_MS / FAR_MS;
+    }
+    uplink_judge(n1);
+    assert_false(uplink_is_narrow(n1));
+}
+
+GUARD(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever)
+{
+    for (int is_wide = 0; is_case(is_wide, 2); is_wide++) {
+        halt_far();
+        uplink_note_gauged(n1, is_wide ? RATE_WIDE : NARROW_RATE);
+        uplink_note_events(n1, NARROW_RATE);
+        uplink_note_copies(n1, 3);
+        assert_int_equal(uplink_is_narrow(n1), !is_wide);
+        pass(n1, STORY_MINUTE_MS);
+        uplink_judge(n1);
+        assert_false(uplink_is_narrow(n1));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(outage_is_no_evidence_of_a_narrow_line),
+        GUARD_TEST(flow_at_the_rate_of_its_peer_is_no_evidence),
+        GUARD_TEST(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
