@@ -263,6 +263,11 @@ static int open_tcp(struct gossip_server *server, const struct node_options *opt
     return error;
 }
 
+static bool advertises_any(const struct gossip_server *server)
+{
+    return server->advertised.port != 0 && address_is_any(&server->advertised);
+}
+
 static int open_gossip(struct gossip_server *server, const struct node_options *options)
 {
     struct gossip_options node = options->node;
@@ -296,26 +301,25 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
         error = log_open(options->log_fd, options->log_format, gossip_system_time(), &server->log);
     if (error == GOSSIP_OK)
         error = api_create(
-            &(struct api_options){
-                .gossip = server->gossip,
-                .identity = server->identity,
-                .transport = server->transport,
-                .store = server->store,
-                .counted = server->store,
-                .directory = &server->directory,
-                .home = &server->home,
-                .turns = &server->turns,
-                .payload_max = options->node.payload_max,
-                .joins = joins_list(server->joins),
-                .inviter = server->inviter,
-                .tokens = server->tokens,
-                .listen = options->listen,
-                .advertise = address_is_any(&server->advertised) ? NULL : options->advertise,
-                .keep = options->keep,
-                .unheard_ms = options->unheard_ms,
-                .has_lan = options->is_lan,
-                .period_ms = options->node.period_ms,
-                .faults = server->allows_faults ? server->transport : NULL},
+            &(struct api_options){.gossip = server->gossip,
+                                  .identity = server->identity,
+                                  .transport = server->transport,
+                                  .store = server->store,
+                                  .counted = server->store,
+                                  .directory = &server->directory,
+                                  .home = &server->home,
+                                  .turns = &server->turns,
+                                  .payload_max = options->node.payload_max,
+                                  .joins = joins_list(server->joins),
+                                  .inviter = server->inviter,
+                                  .tokens = server->tokens,
+                                  .listen = options->listen,
+                                  .advertise = advertises_any(server) ? NULL : options->advertise,
+                                  .keep = options->keep,
+                                  .unheard_ms = options->unheard_ms,
+                                  .has_lan = options->is_lan,
+                                  .period_ms = options->node.period_ms,
+                                  .faults = server->allows_faults ? server->transport : NULL},
             &server->api);
     for (enum api_asker i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
         if (server->doors[i].listener >= 0)
@@ -371,12 +375,19 @@ static int open_joins(struct gossip_server *server, struct node_options *options
     return error;
 }
 
+/* `gossip node` starts without a name server. A check and a program get the error instead. */
+static bool advertises_later(const struct gossip_server *server, const struct node_options *options)
+{
+    return options->advertise && address_is_name(options->advertise) && server->is_command &&
+           !options->is_check;
+}
+
 static int try_addresses(struct gossip_server *server, const struct node_options *options,
                          char explanation[EXPLANATION_SIZE])
 {
     int error = GOSSIP_OK;
 
-    if (options->advertise)
+    if (options->advertise && !advertises_later(server, options))
         error = gossip_udp_resolve(options->advertise, &server->advertised, 1, explanation,
                                    EXPLANATION_SIZE);
     return error < 0 ? error
@@ -449,6 +460,8 @@ static int open_node(struct gossip_server *server, struct node_options *options)
         directory_tell_of_renewals(&server->directory, server->identity);
     if (error == GOSSIP_OK)
         error = open_joins(server, options);
+    if (error == GOSSIP_OK && advertises_later(server, options))
+        server->advertised = *joins_advertise(server->joins, options->advertise);
     if (error == GOSSIP_OK)
         error = open_transport(server, options);
     if (error == GOSSIP_OK)
@@ -466,7 +479,7 @@ static int open_node(struct gossip_server *server, struct node_options *options)
         error = open_shared(server, options);
     if (error == GOSSIP_OK && options->api_tokens)
         error = tokens_open(options->api_tokens, &server->tokens);
-    if (error == GOSSIP_OK && server->awaits_ports)
+    if (error == GOSSIP_OK && server->is_command)
         error = await_ports(options);
     if (error == GOSSIP_OK && server->before_start)
         error = server->before_start(server);
@@ -589,7 +602,7 @@ static void log_faults(struct gossip_server *server)
 
 static void log_advertised(struct gossip_server *server)
 {
-    if (server->advertised.port == 0 || !address_is_any(&server->advertised))
+    if (!advertises_any(server))
         return;
     log_begin(server->log, MESSAGE_ADVERTISE_IGNORED);
     log_add_address(server->log, FIELD_ADDRESS, &server->advertised);

@@ -74,7 +74,8 @@ struct gossip_server {
     int (*before_start)(struct gossip_server *server);
     int own;
     bool is_own_ready;
-    bool awaits_ports; /* The start waits for the addresses of its TCP ports too. */
+    /* It is `gossip node`: the start waits for the addresses of TCP ports, and for no name. */
+    bool is_command;
 
     /* For programs. */
     char **words; /* The options, in one block. */

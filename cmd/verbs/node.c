@@ -79,7 +79,7 @@ static int serve(struct gossip_server *server)
 
     process_allow_descriptors(HTTP_DESCRIPTORS);
     server->before_start = open_signals;
-    server->awaits_ports = true;
+    server->is_command = true;
     error = server_start(server);
     if (error == GOSSIP_OK) {
         notify(server, "READY=1");

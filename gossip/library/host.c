@@ -13,12 +13,20 @@
 #include "gossip/members/revocations.h"
 #include "gossip/sync/beacons.h"
 #include "gossip/sync/readiness.h"
+#include "gossip/sync/greet.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
 
 void host_switch_off(struct gossip *gossip, unsigned without)
 {
     gossip->node->lasting.without = without;
+}
+
+void host_advertise(struct gossip *gossip, const struct gossip_address *address)
+{
+    gossip->advertised = *address;
+    if (check_readable(gossip) >= 0)
+        greet_advertise(gossip->node);
 }
 
 bool host_make_beacon(struct gossip *gossip, const struct gossip_address *from, unsigned round,

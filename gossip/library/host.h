@@ -66,6 +66,9 @@ bool host_was_incomplete(const struct gossip *gossip);
 int ways_set(struct gossip *gossip, const uint8_t *key, const struct gossip_address *addresses,
              size_t count);
 
+/* Sets the address of options.advertised, which had port 0 at the start. */
+void host_advertise(struct gossip *gossip, const struct gossip_address *address);
+
 /* Whether the node tries those ways now. */
 bool ways_are_needed(const struct gossip *gossip);
 

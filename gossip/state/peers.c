@@ -148,6 +148,22 @@ void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
     peer->near_ms = rtt_ms < peer->near_ms ? rtt_ms : (15 * peer->near_ms + rtt_ms + 15) / 16;
 }
 
+void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms)
+{
+    uint64_t rtt_ms = now_ms - sent_ms;
+
+    if (peer->leap_ms != 0 && sent_ms >= peer->leap_ms) {
+        if (rtt_ms <= 2 * peer->usual_ms + RTT_FAR_MS)
+            peer->rtt_ms = peer->usual_ms;
+        peer->leap_ms = 0;
+    } else if (peer->leap_ms == 0 && rtt_ms > peer_patience(peer)) {
+        peer->usual_ms = peer->rtt_ms;
+        peer->leap_ms = now_ms;
+        peer_want_exchange(peers, peer);
+    }
+    peer_note_rtt(peer, rtt_ms);
+}
+
 uint64_t peer_patience(const struct peer *peer)
 {
     uint64_t patience = 2 * peer->rtt_ms + 200;

@@ -197,9 +197,11 @@ struct presence {
     uint8_t asker_count;
     /* After this long without a datagram, a firewall may close the way; 0: no firewall is known. */
     uint64_t keep_ms;
-    bool is_closed;     /* We have tried the path after an idle time, and nothing has come since. */
-    uint64_t opened_ms; /* When it last began an exchange with us. */
-    unsigned leaned;    /* See LEANS_AFTER. */
+    bool is_closed; /* We have tried the path after an idle time, and nothing has come since. */
+    unsigned vain_tests; /* How many such tests have failed in quick succession, */
+    uint64_t tested_ms;  /* and when the last one did. */
+    uint64_t opened_ms;  /* When it last began an exchange with us. */
+    unsigned leaned;     /* See LEANS_AFTER. */
 
     /* liveness.c assigns these. */
     bool has_sought;    /* Another node has told us that this peer cannot reach us. */
@@ -331,6 +333,8 @@ struct peer {
     uint8_t token[GOSSIP_TOKEN_SIZE];
     uint64_t rtt_ms;      /* How long it has taken to answer lately. */
     uint64_t near_ms;     /* Its round trip without delays: falls at once, rises slowly. */
+    uint64_t leap_ms;     /* When rtt_ms leapt, if it has not been measured since; else 0. */
+    uint64_t usual_ms;    /* What it was before. */
     size_t list_place;    /* Where our next list of authors for it begins. */
     size_t records_place; /* Where our next list of records for it begins. */
     bool searches;        /* Its process can search for records. */
@@ -563,6 +567,11 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
+
+/* The same for the answer to what was sent at sent_ms. After a stall at either end, answers come
+ * late although the path is as quick as before. So if one outlasts our patience, this asks for
+ * another exchange, and forgets the leap if that is answered as usual. */
+void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms);
 
 /* How long to wait for an answer of peer. After that, what was sent counts as lost. */
 uint64_t peer_patience(const struct peer *peer);

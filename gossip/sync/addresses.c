@@ -154,6 +154,18 @@ static bool take_zone(const struct peer *teller, struct gossip_address *address)
     return !address_may_have_zone(address) || address_zone(address) != 0;
 }
 
+/* Whether the address only confirms one that we have greeted in vain since our start, although a
+ * peer hears the member there. Quicker hellos would not open that path. */
+static bool is_tried_for_long(struct gossip_node *node, uint32_t number,
+                              const struct gossip_address *address)
+{
+    const struct target *target = targets_find(&node->peers, address);
+    const struct peer *peer = node->peers.items[number];
+
+    return target != NULL && target->kept && target->peer == number &&
+           peer->state != GOSSIP_PEER_SILENT && presence_is_reported(node, peer);
+}
+
 static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *teller,
                                       const uint8_t *entry, int *ret_error)
 {
@@ -183,6 +195,8 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
     }
     if (peer != NO_PEER)
         suspicion_refute(node, node->peers.items[peer], teller);
+    if (peer != NO_PEER && is_tried_for_long(node, peer, &address))
+        return GOSSIP_DATAGRAM_ACCEPTED;
     *ret_error = addresses_try(node, peer, &address);
     if (*ret_error == GOSSIP_ERR_LIMIT)
         return no_room(GOSSIP_OK, ret_error);
@@ -352,6 +366,13 @@ static bool is_missing(const struct gossip_node *node, const struct peer *peer)
            (peer->state == GOSSIP_PEER_SILENT || target_of(node, peer->number) == NULL);
 }
 
+/* Whether a peer hears a member that we have not reached at its saved address since our start. */
+static bool may_have_moved(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_is_present(node, peer) && presence_is_reported(node, peer) &&
+           !is_missing(node, peer);
+}
+
 int addresses_ask(struct gossip_node *node)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -359,6 +380,8 @@ int addresses_ask(struct gossip_node *node)
     struct wire_addresses addresses = {.ask = {ids, 0}};
     uint32_t asked = NO_PEER;
     uint32_t guesser = NO_PEER;
+    const struct peer *moved = NULL;
+    uint64_t moved_count = 0;
     uint64_t alive = 0;
     size_t size;
     int error;
@@ -370,6 +393,10 @@ int addresses_ask(struct gossip_node *node)
             if (!presence_leaves_to_gateway(node, peer) &&
                 random_below(&node->random, ++alive) == 0)
                 asked = i;
+        } else if (may_have_moved(node, peer)) {
+            /* In a star that holds for every shop, so each question names only one. */
+            if (random_below(&node->random, ++moved_count) == 0)
+                moved = peer;
         } else if (addresses.ask.size < sizeof(ids) && is_missing(node, peer) &&
                    !put_off_asking(node, peer)) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
@@ -377,6 +404,10 @@ int addresses_ask(struct gossip_node *node)
             if (guesser == NO_PEER)
                 guesser = suspicion_guesser(node, peer);
         }
+    }
+    if (moved != NULL && addresses.ask.size < sizeof(ids)) {
+        memcpy(ids + addresses.ask.size, moved->certificate.node, GOSSIP_ID_SIZE);
+        addresses.ask.size += GOSSIP_ID_SIZE;
     }
     if (asked == NO_PEER || addresses.ask.size == 0)
         return GOSSIP_OK;

@@ -434,10 +434,11 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
 
         if (!take_exchange(peer, digest->exchange))
             return GOSSIP_DATAGRAM_UNASKED;
-        /* asked_ms is the time of the last question only. An earlier one has taken longer. */
-        if (peer_has_open_exchange(peer) &&
-            (is_last || node->now_ms - peer->asked_ms > peer->rtt_ms))
-            peer_note_rtt(peer, node->now_ms - peer->asked_ms);
+        /* asked_ms is the time of the last question only. An earlier one has taken longer. After a
+         * stall, the late answer to an earlier one may have ended the exchange. */
+        if (peer_has_open_exchange(peer) ? is_last || node->now_ms - peer->asked_ms > peer->rtt_ms
+                                         : is_last && peer->leap_ms != 0)
+            peers_note_answer(&node->peers, peer, peer->asked_ms, node->now_ms);
         peer_end_exchange(peer);
         /* An exchange may be due, or our patience may be shorter now. */
         peer_stir(&node->peers, peer);

@@ -309,7 +309,7 @@ static void note_light_acked(struct gossip_node *node, struct flow *flow,
 {
     flow->light--;
     /* Exchanges are rare among such pushes, so these keep the round trip up to date. */
-    peer_note_rtt(flow->peer, node->now_ms - packet->sent_ms);
+    peers_note_answer(&node->peers, flow->peer, packet->sent_ms, node->now_ms);
     peer_stir(&node->peers, flow->peer);
 }
 

@@ -173,6 +173,24 @@ static int begin_talk(struct gossip_node *node, struct peer *peer, bool is_found
     return is_crowded && is_found ? GOSSIP_OK : addresses_introduce(node, peer->number);
 }
 
+static void plan_advertising(const struct gossip_node *node, struct peer *peer)
+{
+    const struct gossip_address *advertised = node->options.advertised;
+
+    peer->advertise = advertised == NULL || advertised->port == 0 ? 0 : ADVERTISE_TIMES;
+}
+
+void greet_advertise(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        plan_advertising(node, peer);
+        if (peer_is_there(peer))
+            peer_want_exchange(&node->peers, peer);
+    }
+}
+
 int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_address *address,
                  uint64_t boot_id, uint64_t counter)
 {
@@ -245,9 +263,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     peer->in_step = peer->is_following = false;
     peer->shown = SHOWN_NOTHING;
     records_first_begin(peer);
-    peer->advertise = node->options.advertised == NULL || node->options.advertised->port == 0
-                          ? 0
-                          : ADVERTISE_TIMES;
+    plan_advertising(node, peer);
     reissue_met(node);
     error = save_address(node, peer);
     if (error < 0)
@@ -590,7 +606,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     symptoms_note_process(node, peer, greeting->message.boot_id, &datagram->address,
                           hello->sent_ms);
-    peer_note_rtt(peer, node->now_ms - hello->sent_ms);
+    peers_note_answer(&node->peers, peer, hello->sent_ms, node->now_ms);
     peer_stir(&node->peers, peer);
     peer->has_token = true;
     peer->token_ms = node->now_ms;
@@ -776,6 +792,24 @@ static bool is_worth_waking(const struct gossip_node *node, const struct target 
                              absent_at(node, target) == NULL));
 }
 
+static bool hears_nobody(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        if (node->peers.items[node->peers.met[i]]->state == GOSSIP_PEER_ALIVE)
+            return false;
+    }
+    return true;
+}
+
+/* A node that is cut off sends nothing else, so its writes may cause hellos more often. */
+static bool may_wake(struct gossip_node *node)
+{
+    if (bucket_take_one(&node->greeter.wakes, &of_wakes, node->now_ms))
+        return true;
+    node->greeter.wake_ms = node->now_ms + node_periods(node, WAKE_PERIODS);
+    return hears_nobody(node);
+}
+
 void greet_wake(struct gossip_node *node)
 {
     struct peers *peers = &node->peers;
@@ -789,7 +823,7 @@ void greet_wake(struct gossip_node *node)
 
         if (!is_worth_waking(node, &peers->targets[place]))
             continue;
-        if (woken++ == 0 && !bucket_take_one(&node->greeter.wakes, &of_wakes, node->now_ms))
+        if (woken++ == 0 && !may_wake(node))
             return;
         peers->targets[place].due_ms = node->now_ms;
         targets_stir(peers);

@@ -31,6 +31,9 @@ int greet_unproven(struct gossip_node *node, uint32_t peer, const struct gossip_
 bool greet_token_fits(struct gossip_node *node, uint32_t peer, const struct gossip_address *address,
                       uint64_t boot_id, const uint8_t *token);
 
+/* The advertised address has become known after the start. Tells the peers. */
+void greet_advertise(struct gossip_node *node);
+
 void greet_start(struct gossip_node *node);
 
 int greet_time(struct gossip_node *node);

@@ -28,7 +28,9 @@ enum {
     LAPSES_OF_NAT = 2,
     LAPSES_APART_MS = 1800000,
     GATEWAY_MS = 86400000,
-    UNPROVEN_MS = 240000,
+    UNPROVEN_MS = 240000, /* See may_have_nat(). */
+    VAIN_TESTS_MAX = 8,
+    TESTS_APART_PERIODS = 3,
     /* A member that we have lost but others hear gets this many hellos at the usual pace. After
      * that, all such members share about one hello every TURN_MS. */
     EAGER_HELLOS = 7,
@@ -352,6 +354,18 @@ uint64_t liveness_patience(const struct gossip_node *node, const struct peer *pe
     return most(patience, liveness_least_patience(node));
 }
 
+/* Returns whether so many tests of a path have failed in quick succession that something must
+ * need this peer. Its misses count then, or that would ask for ever. */
+static bool count_vain_test(const struct gossip_node *node, struct peer *peer)
+{
+    struct presence *presence = &peer->presence;
+
+    if (peer->asked_ms > presence->tested_ms + node_periods(node, TESTS_APART_PERIODS))
+        presence->vain_tests = 0;
+    presence->tested_ms = node->now_ms;
+    return ++presence->vain_tests > VAIN_TESTS_MAX;
+}
+
 int liveness_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
@@ -369,7 +383,7 @@ int liveness_review(struct gossip_node *node, uint32_t number)
             peer_want_exchange(&node->peers, peer);
         return GOSSIP_OK;
     }
-    if (presence_is_tested(node, peer)) {
+    if (presence_is_tested(node, peer) && !count_vain_test(node, peer)) {
         presence_note_closed(node, peer);
         return GOSSIP_OK;
     }

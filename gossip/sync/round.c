@@ -72,6 +72,8 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
     uint64_t pause = most(is_fixed ? WATCH_MS : least(node->pace.interval_ms, WATCH_MS),
                           node->options.period_ms);
 
+    if (peer->presence.is_closed && presence_is_tested(node, peer))
+        return UINT64_MAX; /* The gateway brings it our events. */
     if (node->options.probe_ms != 0)
         pause = least(pause, node->options.probe_ms);
     /* The pause begins when we last heard the peer, or last began an exchange with it. */

@@ -773,6 +773,12 @@ static void judge_end(struct campaign *campaign)
         access_require_thrift(campaign);
         world_examine(world);
     }
+    if (world_is_sound(world) && plan->options.seed % 4 == 3 && plan->layout == LAYOUT_MESH) {
+        end_faults(world);
+        access_end(campaign);
+        outage_require_bounds(campaign);
+        require_agreement(campaign);
+    }
     if (world_is_sound(world) && plan->options.seed % 4 == 1 && !plan->has_access) {
         campaign->coverage.cut_off_by_copies += health_hide_copy(campaign);
         end_faults(world);
@@ -1015,6 +1021,8 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(slow_nats, "quiet only after learning NATs");
     COUNT(left_full, "joint: nodes left full");
     COUNT(invited, "joint: guests invited");
+    COUNT(stalled_deaths, "deaths after a stall");
+    COUNT(swaps, "addresses swapped");
     COUNT(moved_all, "joint: all nodes moved at once");
     COUNT(world.beacons, "joint: beacons");
     COUNT(expired, "joint: members expired");

@@ -47,6 +47,8 @@ struct campaign_coverage {
     uint64_t left_full; /* Runs in which a node stayed full, and behind. */
     uint64_t invited;
     uint64_t moved_all;
+    uint64_t stalled_deaths;
+    uint64_t swaps;
     uint64_t expired;  /* Members. */
     uint64_t expiries; /* Of values, as nodes have shown them. */
     uint64_t ready;    /* Processes. */

@@ -95,6 +95,9 @@ void return_require(struct campaign *campaign);
  * another address of it, or --lan, and must find it again. */
 void return_move_all(struct campaign *campaign);
 
+/* campaign_outage.c, I13 and I14: lets a node of a mesh stall and die, or swaps two addresses. */
+void outage_require_bounds(struct campaign *campaign);
+
 /* Whether a member knows that node has left. Then the node must know it too. */
 bool return_is_known_as_left(struct world *world, unsigned node);
 void return_require_told(struct world *world);

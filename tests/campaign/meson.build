@@ -9,6 +9,7 @@ campaign_sources = files(
   'campaign_operator.c',
   'campaign_programs.c',
   'campaign_ready.c',
+  'campaign_outage.c',
   'campaign_return.c',
   'campaign_traffic.c',
   'campaign_writers.c',

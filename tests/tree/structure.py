@@ -236,7 +236,7 @@ FIELD_OWNERS = {
     "sync/catch_up": ["goals", "goal", "lasting.marks"],
     "sync/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
     "sync/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms",
-                      "presence.goodbye_ms"],
+                      "presence.goodbye_ms", "presence.vain_tests", "presence.tested_ms"],
     "sync/pages": ["gossip_node.pages"],
     "sync/pull": ["pulls", "pull"],
     "sync/readiness": ["readiness"],

@@ -236,10 +236,11 @@ static int ask_again_and_again(struct visit *visit)
     }
     visit->is_key_unused = visit->is_key_unused && visit->count == 0;
     complain("%s: no answer from %s within %g s; check that %sthe inviter runs, that UDP passes "
-             "both ways, and that `gossip invite --list` there shows the invitation; then "
+             "both ways with datagrams of %d bytes, and that `gossip invite --list` there shows "
+             "the invitation; then "
              "repeat this command",
              guest->verb, guest->line.addresses, guest->timeout_ms / 1000.0,
-             visit->looking > 0 ? "the name server answers, that " : "");
+             visit->looking > 0 ? "the name server answers, that " : "", INVITE_DATAGRAM_SIZE);
     return GOSSIP_ERR_UNCONFIRMED;
 }
 

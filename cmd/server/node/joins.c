@@ -8,6 +8,7 @@
 #include "cmd/server/node/ways.h"
 #include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
+#include "gossip/library/host.h"
 #include "transport/address.h"
 
 enum {
@@ -28,6 +29,9 @@ enum {
     /* Report a join without an answer only after this time: nodes are often started together. */
     ALONE_MS = 10000,
 };
+
+/* The number of the look-up of the advertised name. */
+#define ADVERTISED SIZE_MAX
 
 struct join {
     const char *text;
@@ -54,6 +58,7 @@ struct joins {
     size_t count;
     struct gossip_address *addresses; /* Of all items. */
     size_t address_count;
+    struct join advertised; /* is_name: the node waits for the address of its own name. */
     struct surroundings *around;
     struct way_finder *ways; /* NULL: the node was not invited. */
     uint64_t ways_ms;
@@ -107,13 +112,16 @@ static void take_addresses(struct joins *joins, struct join *join,
     gather(joins);
 }
 
-static void complain_of_name(struct join *join, const char *explanation, struct log *log)
+static void complain_of_name(const struct joins *joins, struct join *join, const char *explanation,
+                             struct log *log)
 {
+    bool is_own = join == &joins->advertised;
+
     if (strcmp(join->trouble, explanation) == 0)
         return;
     snprintf(join->trouble, sizeof(join->trouble), "%s", explanation);
-    log_begin(log, MESSAGE_JOIN_UNRESOLVED);
-    log_add(log, FIELD_JOIN, join->text);
+    log_begin(log, is_own ? MESSAGE_ADVERTISE_UNRESOLVED : MESSAGE_JOIN_UNRESOLVED);
+    log_add(log, is_own ? FIELD_ADDRESS : FIELD_JOIN, join->text);
     log_add(log, FIELD_REASON, explanation);
     log_add(log, FIELD_NEXT,
             "the node goes on, and looks the name up again until it has an address");
@@ -128,11 +136,11 @@ static void take_answers(struct joins *joins, struct log *log)
     while (joins->around->take(joins->around, &answer)) {
         struct join *join;
 
-        if (answer.number >= joins->count) {
+        if (answer.number >= joins->count && answer.number != ADVERTISED) {
             way_finder_take(joins->ways, &answer);
             continue;
         }
-        join = &joins->items[answer.number];
+        join = answer.number == ADVERTISED ? &joins->advertised : &joins->items[answer.number];
         join->is_asked = false;
         join->found_ms = now(joins);
         join->due_ms = now(joins) + join->interval_ms;
@@ -141,7 +149,7 @@ static void take_answers(struct joins *joins, struct log *log)
         if (answer.count > 0)
             take_addresses(joins, join, answer.addresses, (size_t)answer.count);
         else if (log)
-            complain_of_name(join, answer.explanation, log);
+            complain_of_name(joins, join, answer.explanation, log);
         else
             join->due_ms = 0; /* Ask again as soon as there is a log to report the error. */
     }
@@ -149,7 +157,7 @@ static void take_answers(struct joins *joins, struct log *log)
 
 static void ask(struct joins *joins, struct join *join)
 {
-    size_t number = (size_t)(join - joins->items);
+    size_t number = join == &joins->advertised ? ADVERTISED : (size_t)(join - joins->items);
 
     join->is_asked = joins->around->ask(joins->around, number, join->text) == GOSSIP_OK;
     if (!join->is_asked)
@@ -173,6 +181,8 @@ static void look_up_due(struct joins *joins)
         if (look_up_ms(joins, &joins->items[i]) <= now(joins))
             ask(joins, &joins->items[i]);
     }
+    if (look_up_ms(joins, &joins->advertised) <= now(joins))
+        ask(joins, &joins->advertised);
 }
 
 /* ---- Does a node answer? ---- */
@@ -301,6 +311,10 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
         note_move(joins);
         take_answers(joins, log);
     }
+    if (joins->advertised.is_name && joins->advertised.count > 0) {
+        joins->advertised.is_name = false;
+        host_advertise(gossip, joins->advertised.addresses);
+    }
     if (joins->ways)
         joins->ways_ms = way_finder_run(joins->ways, gossip, transport);
     joins->is_unchecked = true;
@@ -322,7 +336,7 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
 
 int joins_timeout_ms(const struct joins *joins)
 {
-    uint64_t due = UINT64_MAX;
+    uint64_t due = look_up_ms(joins, &joins->advertised);
 
     for (size_t i = 0; i < joins->count; i++) {
         const struct join *join = &joins->items[i];
@@ -334,7 +348,7 @@ int joins_timeout_ms(const struct joins *joins)
     }
     if (joins->count == 0 && joins->is_changed)
         return CHECK_MS;
-    if (joins->count > 0 && (joins->is_unchecked || due < joins->check_ms))
+    if ((joins->count > 0 && joins->is_unchecked) || due < joins->check_ms)
         due = joins->check_ms;
     return timeout_of(joins->around->time, joins->ways ? least(due, joins->ways_ms) : due);
 }
@@ -369,14 +383,13 @@ static bool is_asking(const struct joins *joins)
     for (size_t i = 0; i < joins->count; i++)
         if (joins->items[i].is_asked)
             return true;
-    return false;
+    return joins->advertised.is_asked;
 }
 
-static void ask_all(struct joins *joins)
+static void await_answers(struct joins *joins)
 {
     uint64_t end_ms = now(joins) + START_WAIT_MS;
 
-    look_up_due(joins);
     while (is_asking(joins) && now(joins) < end_ms) {
         joins->around->wait(joins->around, timeout_of(joins->around->time, end_ms));
         take_answers(joins, NULL);
@@ -420,6 +433,15 @@ int joins_add_ways(struct joins *joins, const struct inviter_file *file)
     return GOSSIP_ERR_NOMEM;
 }
 
+const struct gossip_address *joins_advertise(struct joins *joins, const char *name)
+{
+    joins->advertised = (struct join){.text = name, .is_name = true, .interval_ms = LOOKUP_MS};
+    ask(joins, &joins->advertised);
+    await_answers(joins);
+    joins->advertised.is_name = joins->advertised.count == 0;
+    return joins->advertised.addresses;
+}
+
 void joins_note_founder(struct joins *joins)
 {
     joins->is_founder = true;
@@ -447,7 +469,8 @@ int joins_open(const char *const *texts, size_t count, struct surroundings *arou
         joins_close(joins);
         return error;
     }
-    ask_all(joins);
+    look_up_due(joins);
+    await_answers(joins);
     gather(joins);
     joins->is_changed = false; /* The caller passes them to gossip_create(). */
     *ret_joins = joins;

@@ -68,23 +68,35 @@ static uint64_t digest_of(const struct sources *sources, uint32_t interface)
     return digest;
 }
 
+static const struct lan_network *find_network(const struct lan_network *networks, size_t count,
+                                              uint32_t interface)
+{
+    for (size_t i = 0; i < count; i++)
+        if (networks[i].interface == interface)
+            return &networks[i];
+    return NULL;
+}
+
+/* Each container's port of a bridge has a link-local address. If there are more networks than
+ * places, those with another address come first. */
 static void update_networks(struct lan *lan, const struct sources *sources)
 {
-    size_t kept = 0;
+    struct lan_network before[LAN_NETWORKS_MAX];
+    size_t before_count = lan->count;
 
-    for (size_t i = 0; i < lan->count; i++)
-        if (lan->networks[i].digest == digest_of(sources, lan->networks[i].interface))
-            lan->networks[kept++] = lan->networks[i];
-    lan->count = kept;
-    for (size_t i = 0; i < sources->count && lan->count < LAN_NETWORKS_MAX; i++) {
-        uint32_t interface = sources->items[i].interface;
-        size_t place = 0;
+    memcpy(before, lan->networks, before_count * sizeof(*before));
+    lan->count = 0;
+    for (size_t i = 0; i < 2 * sources->count && lan->count < LAN_NETWORKS_MAX; i++) {
+        const struct lan_source *source = &sources->items[i % sources->count];
+        struct lan_network network = {.interface = source->interface};
+        const struct lan_network *known;
 
-        while (place < lan->count && lan->networks[place].interface != interface)
-            place++;
-        if (place == lan->count)
-            lan->networks[lan->count++] = (struct lan_network){
-                .interface = interface, .digest = digest_of(sources, interface)};
+        if ((i < sources->count && address_is_link_local(&source->address)) ||
+            find_network(lan->networks, lan->count, source->interface))
+            continue;
+        network.digest = digest_of(sources, source->interface);
+        known = find_network(before, before_count, source->interface);
+        lan->networks[lan->count++] = known && known->digest == network.digest ? *known : network;
     }
 }
 

@@ -31,15 +31,14 @@ static bool can_broadcast(const struct ifaddrs *item)
            (item->ifa_flags & (needed | IFF_LOOPBACK | IFF_POINTOPOINT)) == needed;
 }
 
-static int list(struct lan_medium *medium, struct lan_source *ret_sources, size_t capacity)
+/* Lists the addresses that are link-local, or the others. Returns their number. */
+static size_t list_some(const struct ifaddrs *all, bool wants_link_local,
+                        struct lan_source *ret_sources, size_t capacity)
 {
-    struct ifaddrs *all;
     size_t count = 0;
 
-    (void)medium;
-    if (getifaddrs(&all) < 0)
-        return -1;
     for (const struct ifaddrs *item = all; item && count < capacity; item = item->ifa_next) {
+        struct lan_source *source = &ret_sources[count];
         union socket_address copy;
         size_t size;
 
@@ -47,10 +46,26 @@ static int list(struct lan_medium *medium, struct lan_source *ret_sources, size_
             continue;
         size = item->ifa_addr->sa_family == AF_INET ? sizeof(copy.ipv4) : sizeof(copy.ipv6);
         memcpy(&copy, item->ifa_addr, size);
-        ret_sources[count].interface = if_nametoindex(item->ifa_name);
-        count += ret_sources[count].interface != 0 &&
-                 address_from_socket(&copy, size, &ret_sources[count].address) == GOSSIP_OK;
+        if (address_from_socket(&copy, size, &source->address) != GOSSIP_OK ||
+            address_is_link_local(&source->address) != wants_link_local)
+            continue;
+        source->interface = if_nametoindex(item->ifa_name);
+        count += source->interface != 0;
     }
+    return count;
+}
+
+/* Hundreds of containers must not crowd a real address out of the list. */
+static int list(struct lan_medium *medium, struct lan_source *ret_sources, size_t capacity)
+{
+    struct ifaddrs *all;
+    size_t count;
+
+    (void)medium;
+    if (getifaddrs(&all) < 0)
+        return -1;
+    count = list_some(all, false, ret_sources, capacity);
+    count += list_some(all, true, ret_sources + count, capacity - count);
     freeifaddrs(all);
     return (int)count;
 }

@@ -45,6 +45,8 @@ static const struct message_row messages[MESSAGES] = {
                                  BIT(JOIN) | BIT(REASON) | BIT(NEXT), 0},
     [MESSAGE_ADVERTISE_IGNORED] = {"advertise-ignored", LEVEL_WARN, &all, BIT(ADDRESS) | BIT(NEXT),
                                    0},
+    [MESSAGE_ADVERTISE_UNRESOLVED] = {"advertise-unresolved", LEVEL_WARN, &many,
+                                      BIT(ADDRESS) | BIT(REASON) | BIT(NEXT), 0},
     [MESSAGE_LAN_FAILED] = {"lan-failed", LEVEL_WARN, &few, BIT(ADDRESS) | BIT(REASON) | BIT(NEXT),
                             0},
     [MESSAGE_REFUSED] = {"refused", LEVEL_WARN, &few, BIT(DOT), BIT(NODE) | BIT(ADDRESS)},
