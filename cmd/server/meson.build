@@ -17,6 +17,7 @@ server_sources = files(
   'api/http.c',
   'api/http_bearer.c',
   'api/http_body.c',
+  'api/http_saving.c',
   'api/http_stream.c',
   'api/http_waiting.c',
   'api/http_tcp.c',
@@ -66,6 +67,7 @@ server_sources = files(
   'node/own_addresses.c',
   'node/process.c',
   'node/surroundings.c',
+  'node/syncer.c',
   'library.c',
   'server.c',
 )

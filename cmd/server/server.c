@@ -26,6 +26,7 @@
 #include "gossip/format/datagram.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
+#include "store/sqlite/sqlite.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 
@@ -45,6 +46,10 @@ enum {
     SOCKET_GONE_MS = 2000,
     SOCKET_LOOK_MS = 500,
     SOCKET_RETRY_MS = 60000,
+    TOKENS_LATE_MS = 500, /* A sync may put off the look at the file of tokens for so long. */
+    /* A commit waits for writers at most so long, and at most one part in so many of a sync. */
+    GATHER_MS = 5,
+    GATHER_PART = 5,
 };
 
 #define COMES_LATE "the address may come late, as that of a VPN; this waits up to %d s"
@@ -58,6 +63,39 @@ static uint64_t now_us(void *context)
     (void)context;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+/* The port of --api must not serve a token for long that may have been revoked meanwhile. */
+static bool may_serve_gets(const struct gossip_server *server, size_t door)
+{
+    return server->doors[door].http &&
+           (door != API_BEARER || (!tokens_are_in_doubt(server->tokens) &&
+                                   tokens_due_ms(server->tokens) + TOKENS_LATE_MS > now_ms()));
+}
+
+/* The store's waiter. On a slow disk, a thread syncs while the loop answers gets. */
+static int await_sync(void *context, int (*sync)(void *file), void *file)
+{
+    struct gossip_server *server = context;
+    struct pollfd waits[API_ASKERS + 1] = {{0}};
+
+    if (!server->is_between_requests || !host_is_saving(server->gossip) ||
+        !syncer_begin(&server->syncer, sync, file))
+        return syncer_run(&server->syncer, sync, file);
+    waits[API_ASKERS] = (struct pollfd){.fd = server->syncer.done, .events = POLLIN};
+    do {
+        for (unsigned i = 0; i < API_ASKERS; i++) {
+            struct http *http = server->doors[i].http;
+
+            host_serve(server->gossip, 1 + i);
+            if (waits[i].fd >= 0 && may_serve_gets(server, i) && http_run_gets(http))
+                waits[i] = (struct pollfd){.fd = http_poll_fd(http), .events = POLLIN};
+            else
+                waits[i].fd = -1;
+        }
+    } while (poll(waits, API_ASKERS + 1, -1) > 0 && waits[API_ASKERS].revents == 0);
+    host_serve(server->gossip, 0);
+    return syncer_end(&server->syncer);
 }
 
 /* Wraps the store, so that its calls are counted and timed for /metrics. */
@@ -100,6 +138,8 @@ static int open_store(struct gossip_server *server)
             return complain_of(error, &complaint);
         nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
     }
+    if (error >= 0 && server->is_command)
+        sqlite_store_set_waiter(server->store, await_sync, server);
     return error < 0 ? error : count_calls(server);
 }
 
@@ -529,6 +569,7 @@ static void close_node(struct gossip_server *server)
         server->transport->ops->close(server->transport);
     if (server->store)
         server->store->ops->close(server->store);
+    syncer_close(&server->syncer);
     troubles_clear(&server->troubles);
     joins_close(server->joins);
     surroundings_close(server->around);
@@ -667,8 +708,11 @@ static void log_failure(struct gossip_server *server, int error, const char *nex
 static int run_gossip(struct gossip_server *server, bool is_last)
 {
     struct gossip_result result;
-    int error = gossip_run(server->gossip);
+    int error;
 
+    server->is_between_requests = true;
+    error = gossip_run(server->gossip);
+    server->is_between_requests = false;
     if (error == GOSSIP_OK && is_last) {
         queue_stop(server->gossip);
         unconfirmed_settle(server->gossip, true);
@@ -856,6 +900,34 @@ static void note_work(struct gossip_server *server, const char *work)
     turns_note(&server->turns, work, now_us(NULL));
 }
 
+static bool awaits_writers(const struct gossip_server *server)
+{
+    for (size_t i = 0; i < API_ASKERS; i++)
+        if (server->doors[i].http && http_awaits_writers(server->doors[i].http))
+            return true;
+    return false;
+}
+
+/* On a slow disk, the writers that were just answered get a moment to join those that wait.
+ * Otherwise they would form two groups, and each write would wait for two syncs. */
+static int gather_writers(struct gossip_server *server)
+{
+    uint64_t end_ms = now_ms() + least(server->syncer.took_us / 1000 / GATHER_PART, GATHER_MS);
+    struct pollfd waits[WAITS];
+    int error = GOSSIP_OK;
+
+    while (error == GOSSIP_OK && awaits_writers(server) && now_ms() < end_ms &&
+           gossip_timeout_ms(server->gossip) == 0) {
+        list_waits(server, waits);
+        poll(waits, API_ASKERS, 1);
+        error = run_http(server);
+    }
+    for (size_t i = 0; i < API_ASKERS; i++)
+        if (server->doors[i].http)
+            http_forget_writers(server->doors[i].http);
+    return error;
+}
+
 /* Handles requests first, so that all their events share one commit. The next turn starts at once
  * and sends their answers. */
 static int run_turn(struct gossip_server *server, int wait_ms)
@@ -872,6 +944,8 @@ static int run_turn(struct gossip_server *server, int wait_ms)
     server->is_own_ready = waits[WAIT_OWN].revents != 0;
     turns_begin(&server->turns, now_us(NULL));
     error = run_http(server);
+    if (error == GOSSIP_OK)
+        error = gather_writers(server);
     note_work(server, "requests");
     if (error == GOSSIP_OK) {
         api_prune(server->api);

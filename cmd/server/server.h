@@ -11,6 +11,7 @@
 #include "cmd/server/node/joins.h"
 #include "cmd/server/node/lan.h"
 #include "cmd/server/node/options.h"
+#include "cmd/server/node/syncer.h"
 #include "cmd/server/node/troubles.h"
 #include "cmd/server/node/turns.h"
 #include "gossip/server.h"
@@ -63,8 +64,10 @@ struct gossip_server {
     struct port page;
     struct troubles troubles;
     struct loop_turns turns;
-    int error;  /* That has stopped it. */
-    char *path; /* Of the directory, for after a chdir(). */
+    struct syncer syncer;
+    bool is_between_requests; /* The gossip runs for the loop, and not for a request. */
+    int error;                /* That has stopped it. */
+    char *path;               /* Of the directory, for after a chdir(). */
     struct node_home home;
     struct process_mark process;
     bool is_disowned;
@@ -74,7 +77,8 @@ struct gossip_server {
     int (*before_start)(struct gossip_server *server);
     int own;
     bool is_own_ready;
-    /* It is `gossip node`: the start waits for the addresses of TCP ports, and for no name. */
+    /* It is `gossip node`: the start waits for the addresses of TCP ports, and for no name. Only
+     * it may start a thread for syncs. */
     bool is_command;
 
     /* For programs. */

@@ -8,19 +8,28 @@
 #include "gossip/values/siblings.h"
 
 enum {
-    EVENTS_MAX = 1 << 20, /* An interruption loses no more work than this. */
-    AUTHORS_MAX = 64,     /* The last commit writes an anchor for each. */
+    EVENTS_MAX = 1 << 24, /* An interruption loses no more work than this. */
+    /* The map of keys has so many bits for each event, within these bounds. A compaction that ends
+     * because the map is full may have seen no key twice, and then gains nothing. */
+    BITS_PER_KEY = 4,
+    KEY_BITS_LEAST = 1 << 19,
+    KEY_BITS_MOST = 1 << 24,
+    AUTHORS_MAX = 64, /* The last commit writes an anchor for each. */
     COPIED_BYTES = 262144,
     PATIENCE_MS = 5000,
 };
 
 int compaction_begin(struct gossip_node *node, uint64_t keep_ms)
 {
-    struct compaction *compaction = node->floor.compaction = calloc(1, sizeof(*compaction));
+    uint64_t events = least(node->delivery - node->floor.marks.passed, EVENTS_MAX);
+    uint64_t bits = least(most(BITS_PER_KEY * events / 8 * 8, KEY_BITS_LEAST), KEY_BITS_MOST);
+    struct compaction *compaction = calloc(1, sizeof(*compaction) + (size_t)bits / 8);
     int error = GOSSIP_OK;
 
     if (compaction == NULL)
         return GOSSIP_ERR_NOMEM;
+    node->floor.compaction = compaction;
+    compaction->key_bits = bits;
     compaction->marks = node->floor.marks;
     compaction->sweeps = node->floor.sweeps;
     compaction->cuts = authors_sum_cuts(&node->authors);
@@ -75,7 +84,7 @@ static void count_write(struct compaction *compaction, const struct frame *frame
 
     if (!key_field_find(frame, &bytes, &size))
         return;
-    bit = gossip_short_hash(seed, bytes, size) % COMPACTION_KEY_BITS;
+    bit = gossip_short_hash(seed, bytes, size) % compaction->key_bits;
     is_put = payload_find(frame, &bytes, &size);
     compaction->puts += is_put;
     if (is_put == ((compaction->keys[bit / 8] >> bit % 8 & 1) != 0))
@@ -93,7 +102,8 @@ int compaction_add(struct gossip_node *node, const struct gossip_event_record *e
     bool is_first = event->seq == author->stored.floor + 1;
 
     if (author_is_contested(author, event->seq) || frame_is_copy_or_list(frame) ||
-        compaction->events == EVENTS_MAX || compaction->values == COMPACTION_KEY_BITS / 4 ||
+        compaction->events == EVENTS_MAX ||
+        compaction->values == compaction->key_bits / BITS_PER_KEY ||
         compaction->authors + is_first > AUTHORS_MAX)
         return 0;
     if (event->seq != gossip_vclock_get(&compaction->target, event->author) + 1)

@@ -21,8 +21,6 @@ enum compaction_stage {
     COMPACTION_READY,
 };
 
-enum { COMPACTION_KEY_BITS = 1 << 19 };
-
 struct compaction {
     enum compaction_stage stage;
     struct floor_marks marks; /* These three are as at its beginning, and must stay so. */
@@ -38,13 +36,15 @@ struct compaction {
     uint64_t bytes;
     uint64_t puts;
     uint64_t values; /* About how many of the puts stay: the bits that are set in keys. */
-    uint8_t keys[COMPACTION_KEY_BITS / 8];
+    uint64_t key_bits;
 
     struct place copied; /* The last kept event that was looked at. */
     uint64_t copied_bytes;
     uint64_t gathered; /* The delivery number of the last event that was looked at. */
     uint64_t kept;     /* These two are the marks of the spare side. */
     uint64_t sum;
+
+    uint8_t keys[]; /* A bit for each key, by its hash. */
 };
 
 /* Makes node->floor.compaction. The store must have a floor, and nothing to sweep. */

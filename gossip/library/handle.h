@@ -31,6 +31,8 @@ struct gossip {
     struct gossip_side side; /* As it was last written. */
     bool has_side;
     uint64_t saved_have; /* The last own event of its epoch that is in the store. */
+    bool is_saving;      /* See host_is_saving(). */
+    bool had_values;     /* The node was complete before the present batch. */
     bool is_stale;       /* The node is ahead of the store and must be made again. */
     uint64_t deadline_ms;
     uint64_t checks; /* Virtual worlds set 1: the node then checks its state after each batch. */

@@ -2,7 +2,7 @@
  * What the server and the verbs need of a gossip beyond the public headers. It is the only header
  * of this folder that they include. It shows nothing of what a node holds, and is not installed.
  *
- * host.c defines the calls that begin with host_. The others belong to the module of their prefix.
+ * host.c defines most calls that begin with host_. The others belong to the module of their prefix.
  */
 #ifndef GOSSIP_HOST_H
 #define GOSSIP_HOST_H
@@ -20,6 +20,11 @@
 #include "gossip/values.h"
 
 /* ---- Running a node. ---- */
+
+/* Whether the store is saving a batch that only adds events. If the store calls back while it waits
+ * for the disk, single keys can be read then, as they were before the batch. Nothing else may be
+ * called. */
+bool host_is_saving(const struct gossip *gossip);
 
 /* For experiments. without has bits of enum without. */
 void host_switch_off(struct gossip *gossip, unsigned without);
@@ -328,6 +333,10 @@ void values_skip_deleted(struct gossip_values *values);
  * events is pruned meanwhile. */
 int values_go_on(struct gossip_values *values, bool is_unsorted);
 int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery);
+
+/* Like values_go_on(), but reads far less. Of the key, only values_rewind() and values_count() are
+ * known then. */
+int values_count_next(struct gossip_values *values);
 
 /* The key that they have moved to. Its values are then shown from the first again. */
 const char *values_rewind(struct gossip_values *values);

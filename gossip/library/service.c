@@ -19,6 +19,7 @@
 #include "gossip/state/museum.h"
 #include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
+#include "gossip/values/key_index.h"
 
 enum {
     RECEIVED_AT_ONCE = 64,
@@ -185,13 +186,34 @@ static void ask(struct gossip *gossip, struct gossip_effects *effects)
     effects->datagram_count -= effects->ask_count;
 }
 
+/* Whether the values from before the batch can still be read. A cut would take some back too early,
+ * and an index that is not current would have to read the batch. */
+static bool only_adds(const struct gossip *gossip, const struct gossip_effects *effects)
+{
+    for (size_t i = 0; i < effects->record_count; i++) {
+        const struct gossip_record *record = &effects->records[i];
+
+        if (record->kind == GOSSIP_RECORD_SIGNED ||
+            (record->kind == GOSSIP_RECORD_AUTHOR && record->as.author.cut != 0))
+            return false;
+    }
+    return key_index_is_current(gossip->node);
+}
+
+bool host_is_saving(const struct gossip *gossip)
+{
+    return gossip->is_saving;
+}
+
 /* Runs one batch: step, save, and only then show. */
 static int run_batch(struct gossip *gossip, bool *ret_more)
 {
     struct gossip_store *store = gossip->options.store;
     struct gossip_effects effects;
-    int error = step_waiting(gossip, ret_more);
+    int error;
 
+    gossip->had_values = readiness_has_values(gossip->node);
+    error = step_waiting(gossip, ret_more);
     /* Without a transport there may be nothing to step. The last batch is saved and shown. */
     if (error >= 0 && gossip->node->step.is_taken)
         return GOSSIP_OK;
@@ -216,9 +238,11 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     if (error < 0)
         return error;
     if (effects.record_count > 0) {
+        gossip->is_saving = only_adds(gossip, &effects);
         error = MUSEUM(CLOCK_APART)
                     ? museum_save_apart(store, &effects)
                     : store->ops->save(store, effects.records, effects.record_count);
+        gossip->is_saving = false;
         if (error == GOSSIP_ERR_FULL)
             return run_out_of_room(gossip, &effects, ret_more);
         if (error < 0 && !MUSEUM(GO_ON))

@@ -154,16 +154,31 @@ static bool take_zone(const struct peer *teller, struct gossip_address *address)
     return !address_may_have_zone(address) || address_zone(address) != 0;
 }
 
-/* Whether the address only confirms one that we have greeted in vain since our start, although a
- * peer hears the member there. Quicker hellos would not open that path. */
-static bool is_tried_for_long(struct gossip_node *node, uint32_t number,
-                              const struct gossip_address *address)
+/* Whether a peer hears a member that we have not reached at its saved address since our start. */
+static bool may_have_moved(const struct gossip_node *node, const struct peer *peer)
 {
-    const struct target *target = targets_find(&node->peers, address);
-    const struct peer *peer = node->peers.items[number];
+    if (peer->state == GOSSIP_PEER_SILENT || !presence_is_reported(node, peer))
+        return false;
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        if (node->peers.targets[i].peer == peer->number && node->peers.targets[i].kept)
+            return true;
+    }
+    return false;
+}
 
-    return target != NULL && target->kept && target->peer == number &&
-           peer->state != GOSSIP_PEER_SILENT && presence_is_reported(node, peer);
+/* We ask for such a member for ever, and in a star that holds for every shop. So an answer causes
+ * one hello, and none if it only confirms the address that we greet anyway. */
+static int try_once(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
+{
+    struct target *target = targets_find(&node->peers, address);
+    int error;
+
+    if (target != NULL && target->kept && target->peer == peer)
+        return GOSSIP_OK;
+    error = addresses_try(node, peer, address);
+    if (error >= 0 && node->pace.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS)
+        target_allow_one(&node->peers, targets_find(&node->peers, address), node->now_ms);
+    return error;
 }
 
 static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *teller,
@@ -195,9 +210,9 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
     }
     if (peer != NO_PEER)
         suspicion_refute(node, node->peers.items[peer], teller);
-    if (peer != NO_PEER && is_tried_for_long(node, peer, &address))
-        return GOSSIP_DATAGRAM_ACCEPTED;
-    *ret_error = addresses_try(node, peer, &address);
+    *ret_error = peer != NO_PEER && may_have_moved(node, node->peers.items[peer])
+                     ? try_once(node, peer, &address)
+                     : addresses_try(node, peer, &address);
     if (*ret_error == GOSSIP_ERR_LIMIT)
         return no_room(GOSSIP_OK, ret_error);
     return GOSSIP_DATAGRAM_ACCEPTED;
@@ -366,13 +381,6 @@ static bool is_missing(const struct gossip_node *node, const struct peer *peer)
            (peer->state == GOSSIP_PEER_SILENT || target_of(node, peer->number) == NULL);
 }
 
-/* Whether a peer hears a member that we have not reached at its saved address since our start. */
-static bool may_have_moved(const struct gossip_node *node, const struct peer *peer)
-{
-    return holdings_is_present(node, peer) && presence_is_reported(node, peer) &&
-           !is_missing(node, peer);
-}
-
 int addresses_ask(struct gossip_node *node)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -380,8 +388,6 @@ int addresses_ask(struct gossip_node *node)
     struct wire_addresses addresses = {.ask = {ids, 0}};
     uint32_t asked = NO_PEER;
     uint32_t guesser = NO_PEER;
-    const struct peer *moved = NULL;
-    uint64_t moved_count = 0;
     uint64_t alive = 0;
     size_t size;
     int error;
@@ -393,21 +399,14 @@ int addresses_ask(struct gossip_node *node)
             if (!presence_leaves_to_gateway(node, peer) &&
                 random_below(&node->random, ++alive) == 0)
                 asked = i;
-        } else if (may_have_moved(node, peer)) {
-            /* In a star that holds for every shop, so each question names only one. */
-            if (random_below(&node->random, ++moved_count) == 0)
-                moved = peer;
-        } else if (addresses.ask.size < sizeof(ids) && is_missing(node, peer) &&
-                   !put_off_asking(node, peer)) {
+        } else if (addresses.ask.size < sizeof(ids) &&
+                   (is_missing(node, peer) ? !put_off_asking(node, peer)
+                                           : may_have_moved(node, peer))) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
             addresses.ask.size += GOSSIP_ID_SIZE;
             if (guesser == NO_PEER)
                 guesser = suspicion_guesser(node, peer);
         }
-    }
-    if (moved != NULL && addresses.ask.size < sizeof(ids)) {
-        memcpy(ids + addresses.ask.size, moved->certificate.node, GOSSIP_ID_SIZE);
-        addresses.ask.size += GOSSIP_ID_SIZE;
     }
     if (asked == NO_PEER || addresses.ask.size == 0)
         return GOSSIP_OK;

@@ -8,6 +8,7 @@
 #include "gossip/values/ahead.h"
 #include "gossip/values/deleted.h"
 #include "gossip/values/kept.h"
+#include "gossip/values/plain_puts.h"
 #include "gossip/values/siblings.h"
 #include "gossip/values/sorted_set.h"
 
@@ -34,6 +35,7 @@ struct key_index {
     bool is_listed; /* A program has listed keys, so we maintain the cache of deleted keys. */
     struct deleted *deleted;
     struct ahead *ahead;
+    struct plain_puts *plain_puts;
     struct writer deletes; /* The keys of deletes in the batch, each with its zero byte. */
 };
 
@@ -54,6 +56,7 @@ void key_index_destroy(struct key_index *index)
     deleted_destroy(index->deleted);
     free(index->deletes.data);
     free(index->ahead);
+    plain_puts_destroy(index->plain_puts);
     free(index);
 }
 
@@ -285,6 +288,11 @@ bool key_index_is_wanted(const struct gossip_node *node)
     return node->keys != NULL && node->keys->is_wanted;
 }
 
+bool key_index_is_current(const struct gossip_node *node)
+{
+    return node->keys != NULL && node->keys->is_current && node->keys->set != NULL;
+}
+
 uint64_t key_index_backlog(const struct gossip_node *node)
 {
     return node->keys == NULL || node->keys->is_current ? 0 : node->delivery - node->keys->listed;
@@ -370,6 +378,11 @@ static int next_listed_key(struct gossip_node *node, const char *from, bool is_a
 int key_index_read_ahead(struct gossip_node *node, const char *from, size_t count)
 {
     return ahead_read(node, &node->keys->ahead, from, count);
+}
+
+int key_index_is_plain_put(struct gossip_node *node, struct gossip_dot dot)
+{
+    return plain_puts_has(node, &node->keys->plain_puts, dot);
 }
 
 struct kept key_index_kept(const struct gossip_node *node)

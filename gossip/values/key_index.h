@@ -29,6 +29,9 @@ int key_index_prepare(struct gossip_node *node);
 /* Whether key_index_prepare() was ever called. */
 bool key_index_is_wanted(const struct gossip_node *node);
 
+/* Whether key_index_prepare() would have nothing to do. */
+bool key_index_is_current(const struct gossip_node *node);
+
 /* How many delivered events the index has yet to read. */
 uint64_t key_index_backlog(const struct gossip_node *node);
 
@@ -47,6 +50,9 @@ int key_index_next_key(struct gossip_node *node, const char *from, bool is_after
 /* ahead_read() and ahead_kept() with the node's own copy. */
 int key_index_read_ahead(struct gossip_node *node, const char *from, size_t count);
 struct kept key_index_kept(const struct gossip_node *node);
+
+/* plain_puts_has() with the node's own marks. */
+int key_index_is_plain_put(struct gossip_node *node, struct gossip_dot dot);
 
 /* For listings. The first notes that a key has no value now: DAMAGED, IO, NOMEM. The second moves
  * key past those that are known to have had none at this delivery. It returns 0 if none is left. */

@@ -542,6 +542,16 @@ static const struct gossip_store_ops sqlite_ops = {
     .close = sqlite_close,
 };
 
+void sqlite_store_set_waiter(struct gossip_store *store, sqlite_waiter *waiter, void *context)
+{
+    struct sqlite_store *sqlite = (struct sqlite_store *)store;
+
+    if (store->ops != &sqlite_ops)
+        return;
+    sqlite->database.waiter = waiter;
+    sqlite->database.waiter_context = context;
+}
+
 uint64_t sqlite_store_total_changes(struct gossip_store *store)
 {
     assert(store->ops == &sqlite_ops);

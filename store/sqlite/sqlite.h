@@ -7,6 +7,7 @@
 #include "gossip/store.h"
 
 #include "store/base/files.h"
+#include "store/sqlite/sqlite_waiter.h"
 
 #include <stdint.h>
 
@@ -36,6 +37,9 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
  * number that is greater only by a flipped bit does not count. SQLite may write to the file and to
  * its log, so give it a copy. */
 int sqlite_store_is_newer(struct file_system *files, const char *path);
+
+/* From now on, each save syncs through waiter. Does nothing to another kind of store. */
+void sqlite_store_set_waiter(struct gossip_store *store, sqlite_waiter *waiter, void *context);
 
 /* How many rows were inserted, changed or deleted since the store was opened. */
 uint64_t sqlite_store_total_changes(struct gossip_store *store);

@@ -16,6 +16,7 @@
 enum {
     PAGES_PER_STEP = 64,
     CHECKED_PER_STEP = 64 * 4096, /* Bytes. */
+    STEPS_PER_SYNC = 12,          /* About 3 MB. */
 };
 
 struct sqlite_backup {
@@ -27,6 +28,7 @@ struct sqlite_backup {
     sqlite3 *db; /* The store's connection, lent. */
     sqlite3 *copy;
     sqlite3_backup *backup; /* NULL once all pages are copied. */
+    unsigned steps;         /* That have written to a copy. */
     bool is_made;           /* The file copying exists. */
 
     /* The check of the copy. Its explanations have the store's path: the damage is there too. */
@@ -333,10 +335,25 @@ static int pack_rows(struct sqlite_backup *backup, struct explanation *explanati
     return error < 0 ? error : 1;
 }
 
+/* Syncs the copy now and then. Otherwise one step would wait until the disk has all of it. */
+static int sync_part(struct sqlite_backup *backup)
+{
+    sqlite3 *db = backup->is_packing ? backup->pack.to : backup->copy;
+    sqlite3_file *file = NULL;
+    int code;
+
+    if ((backup->backup == NULL && !backup->is_packing) || ++backup->steps % STEPS_PER_SYNC != 0)
+        return SQLITE_OK;
+    code = sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    return code == SQLITE_OK ? file->pMethods->xSync(file, SQLITE_SYNC_NORMAL) : code;
+}
+
 int sqlite_backup_step(struct sqlite_backup *backup, struct explanation *explanation)
 {
-    int result;
+    int result = sync_part(backup);
 
+    if (result != SQLITE_OK)
+        return failed(backup, result, explanation);
     if (backup->backup != NULL) {
         result = copy_pages(backup, explanation);
         return result == 1 ? begin_check(backup, explanation) : result;

@@ -355,6 +355,43 @@ int sqlite_database_use_log(struct sqlite_database *database)
     return apply(database, &wal);
 }
 
+static sqlite3_file *log_of(const struct sqlite_database *database)
+{
+    sqlite3_file *log = NULL;
+    int code = sqlite3_file_control(database->db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+
+    return code == SQLITE_OK && log != NULL && log->pMethods != NULL ? log : NULL;
+}
+
+/* On a device that may tear the neighbours of a write, SQLite pads each commit that it syncs. */
+bool sqlite_database_defer_sync(struct sqlite_database *database)
+{
+    sqlite3_file *log = database->waiter == NULL ? NULL : log_of(database);
+
+    return log != NULL &&
+           (log->pMethods->xDeviceCharacteristics(log) & SQLITE_IOCAP_POWERSAFE_OVERWRITE) != 0 &&
+           sqlite3_exec(database->db, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL) == SQLITE_OK;
+}
+
+static int sync_log(void *log)
+{
+    return ((sqlite3_file *)log)->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
+}
+
+int sqlite_database_catch_up_sync(struct sqlite_database *database, int error)
+{
+    int code = error < 0 ? SQLITE_OK
+                         : database->waiter(database->waiter_context, sync_log, log_of(database));
+
+    /* Every other commit, as of a migration or of shrinking, relies on this setting. */
+    if (code == SQLITE_OK && database->failure == GOSSIP_OK)
+        code = sqlite3_exec(database->db, "PRAGMA synchronous = FULL", NULL, NULL, NULL);
+    if (code == SQLITE_OK)
+        return error;
+    sqlite_database_failed(database, PHASE_COMMITTING, code);
+    return database->failure = GOSSIP_ERR_IO;
+}
+
 static int note_wal_pages(void *context, sqlite3 *db, const char *name, int pages)
 {
     struct sqlite_database *database = context;
@@ -388,12 +425,12 @@ static int cut_log(struct sqlite_database *database)
     sqlite3_int64 step = FRAME + (sqlite3_int64)database->page_size;
     sqlite3_int64 size = 0;
     sqlite3_int64 count;
-    sqlite3_file *log = NULL;
+    sqlite3_file *log = log_of(database);
     uint8_t header[HEADER];
     uint8_t frame[FRAME];
-    int code = sqlite3_file_control(database->db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+    int code;
 
-    if (code != SQLITE_OK || log == NULL || log->pMethods == NULL || database->page_size == 0)
+    if (log == NULL || database->page_size == 0)
         return SQLITE_FULL;
     code = log->pMethods->xFileSize(log, &size);
     if (code == SQLITE_OK)

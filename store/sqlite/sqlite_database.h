@@ -8,6 +8,7 @@
 #include "gossip/store.h"
 #include "store/base/explanation.h"
 #include "store/base/files.h"
+#include "store/sqlite/sqlite_waiter.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -40,6 +41,8 @@ struct sqlite_database {
     bool is_migrating;         /* New tables are there, but not committed: see sqlite_file.h. */
     bool reads_old;            /* The old tables can be read as they are. */
     uint64_t old_version;      /* Of the tables before. */
+    sqlite_waiter *waiter;     /* NULL: SQLite syncs each commit itself. */
+    void *waiter_context;
     struct explanation explanation;
 };
 
@@ -59,6 +62,12 @@ int sqlite_database_lock(struct sqlite_database *database);
  * log's pages from then on. */
 int sqlite_database_use_log(struct sqlite_database *database);
 int sqlite_database_count_log(struct sqlite_database *database);
+
+/* Call the first before a save. If it returns true, SQLite leaves the sync of the next commit to
+ * the waiter. Then the second must follow, with the result of the save; it syncs a commit that was
+ * made, and returns the final result. IO: the outcome is unknown. */
+bool sqlite_database_defer_sync(struct sqlite_database *database);
+int sqlite_database_catch_up_sync(struct sqlite_database *database, int error);
 
 /* Copies the log into the database now, so that the next save uses the log's room again. FULL,
  * DAMAGED, IO, NOMEM. */

@@ -664,6 +664,7 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commi
                      struct sqlite_room *room)
 {
     uint64_t last_delivery = rows->last_delivery;
+    bool is_deferred;
     int error;
     int code;
 
@@ -673,6 +674,7 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commi
     if (rows->database->failure != GOSSIP_OK)
         return rows->database->failure;
     error = sqlite_room_begin(room, commit);
+    is_deferred = error == GOSSIP_OK && sqlite_database_defer_sync(rows->database);
     code = error < 0 ? SQLITE_OK : run_statement(rows, BEGIN);
     if (code != SQLITE_OK)
         error = sqlite_database_failed(rows->database, PHASE_SAVING, code);
@@ -691,9 +693,10 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commi
             error = sqlite_database_failed(rows->database, PHASE_COMMITTING, code);
     }
     if (error < 0)
-        return roll_back(rows, error);
-    rows->last_delivery = last_delivery;
-    return GOSSIP_OK;
+        error = roll_back(rows, error);
+    else
+        rows->last_delivery = last_delivery;
+    return is_deferred ? sqlite_database_catch_up_sync(rows->database, error) : error;
 }
 
 int sqlite_rows_load(struct sqlite_rows *rows, gossip_record_visit *visit, void *context)

@@ -117,6 +117,15 @@ class Bench(unittest.TestCase):
         self.assertRegex(tables, r"a get: p50, ms +\d")
         self.assert_nothing_is_left()
 
+    def test_upkeep(self) -> None:
+        with self.start("upkeep") as process:
+            tables, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        if reason := re.search(r"- gossip: (.*(strace|does not count).*)", tables):
+            self.skipTest(reason[1])
+        self.assertRegex(tables, r"one sync of a backup writes, MB +\d")
+        self.assert_nothing_is_left()
+
     def test_shaped_link(self) -> None:
         done = subprocess.run([sys.executable, "-B", ROOT / "tests/benchmarks/shaped.py", "--seconds", "2",
                                "--queue", "20", BUILD / "cmd/gossip"], capture_output=True, text=True,

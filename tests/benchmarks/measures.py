@@ -17,6 +17,7 @@ import everyday
 import jetstream
 import links
 import redis_streams
+import large_store
 import serf
 import shaped
 import slow_disk
@@ -129,10 +130,20 @@ PARTS = {
         Column("with --keep", "kB"),
         Column("and with small pages", "kB"),
     ]),
-    "slow-disk": Part(f"Syncs of {slow_disk.SYNC_MS} ms, and one writer", [
+    "slow-disk": Part(f"Syncs of {slow_disk.SYNC_MS} ms", [
         Column("a get: p50", "ms", "etcd"),
         Column("a get: p99", "ms", "etcd"),
         Column("a put: p50", "ms", "etcd"),
+        Column(f"{slow_disk.WRITERS} writers, a get: p50", "ms", "etcd"),
+        Column(f"{slow_disk.WRITERS} writers, a get: p99", "ms", "etcd"),
+        Column(f"{slow_disk.WRITERS} writers, a put: p50", "ms", "etcd"),
+        Column("a put on two nodes: p50", "ms", "etcd"),
+    ]),
+    "upkeep": Part("A large store", [
+        Column("written to prune 200,000 keys that were put five times", "GB"),
+        Column("read by keys, at a million values", "times the store"),
+        Column("read by the count of status", "times the store"),
+        Column("the most that one sync of a backup writes", "MB"),
     ]),
     "publish": Part("Publishing", [
         Column("one at a time", "events/s"),
@@ -324,8 +335,18 @@ def of_slow_disk(kind: type[cluster.Cluster], **packages: str) -> Callable[[Cont
         for program, package in {"strace": "strace", **packages}.items():
             need(program, package)
         with kind(context.programs, context.directory) as nodes:
-            return slow_disk.gets_beside_writer(nodes, 5 * context.sizes.work_ms)
+            return slow_disk.measure(nodes, 5 * context.sizes.work_ms)
     return measure
+
+
+def gossip_upkeep(context: Context) -> Figures:
+    need("strace", "strace")
+    with cluster.Gossip(context.programs, context.place("pruned"), 2) as nodes:
+        written = large_store.pruning_gb(nodes, context.sizes.keys // 5)
+    with cluster.Gossip(context.programs, context.place("large"), 1) as nodes:
+        nodes.start()
+        nodes.load_at(0, "fill", 1, 0, context.sizes.keys, 0)
+        return [written, *large_store.reading_times(nodes, context.sizes.keys), large_store.backup_sync_mb(nodes)]
 
 
 def gossip_publish(context: Context) -> Figures:
@@ -497,6 +518,7 @@ MEASURES = [
     Measure("slow-disk", GOSSIP, of_slow_disk(cluster.Gossip), "one order of all writes"),
     Measure("slow-disk", "etcd", of_slow_disk(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
             "signatures"),
+    Measure("upkeep", GOSSIP, gossip_upkeep),
     Measure("publish", GOSSIP, gossip_publish),
     Measure("publish", LIMIT, sqlite_publish, "hashes, signatures"),
     Measure("publish", "Redis Streams, appendfsync always", redis_publish("always"), "signatures"),

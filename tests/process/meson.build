@@ -36,6 +36,7 @@ scripts = {
   'cli_retention': {'timeout': 600},
   'cli_service': {},
   'cli_programs': {'depends': service_programs, 'timeout': 600},
+  'cli_slow_disk': {},
   'cli_tables': {},
   'cli_typed': {},
   'cli_undo': {'timeout': 600},

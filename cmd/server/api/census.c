@@ -37,7 +37,7 @@ static int count_slice(struct census *census, struct gossip *gossip, uint64_t en
 
     if (found < 0)
         return found;
-    while ((found = values_go_on(values, false)) > 0) {
+    while ((found = values_count_next(values)) > 0) {
         census->so_far.keys += values_count(values) > 0;
         census->so_far.conflicts += values_count(values) > 1;
         if (now_ms() >= end_ms)

@@ -226,6 +226,12 @@ const char *connection_header(const struct connection *connection, const char *n
     return MHD_lookup_connection_value(connection->handle, MHD_HEADER_KIND, name);
 }
 
+bool connection_has_argument(const struct connection *connection, const char *name)
+{
+    return MHD_lookup_connection_value_n(connection->handle, MHD_GET_ARGUMENT_KIND, name,
+                                         strlen(name), NULL, NULL) == MHD_YES;
+}
+
 struct header_visit {
     const char *name;
     void (*visit)(void *context, const char *value);

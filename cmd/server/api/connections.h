@@ -96,6 +96,7 @@ void connection_visit_header(const struct connection *connection, const char *na
 
 /* The arguments of the query; the caller frees the array. NULL without memory. */
 struct api_argument *connection_arguments(const struct connection *connection, size_t *ret_count);
+bool connection_has_argument(const struct connection *connection, const char *name);
 
 /* What a stream's read may return beside a number of bytes. After 0 it is asked again. */
 enum { CONNECTION_STREAM_ENDS = -1, CONNECTION_STREAM_BREAKS = -2 };

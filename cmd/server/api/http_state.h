@@ -75,6 +75,12 @@ struct http {
     /* A connection has work to do that neither the descriptor nor libmicrohttpd's timeout shows. */
     bool resumed;
     bool has_moved; /* A request has begun or been answered. */
+
+    /* For http_saving.c. */
+    bool is_saving;         /* In http_run_gets(). */
+    struct exchange *ended; /* These two have ended there. The next run releases them. */
+    struct reading *closed;
+    size_t answered_writers; /* They have got their results, and have not asked again. */
 };
 
 static inline struct share *http_share(const struct http *http)
@@ -128,6 +134,11 @@ void body_find_room(struct exchange *exchange, const char *method);
 void body_count_answer(struct exchange *exchange);
 void body_release(struct exchange *exchange);
 
+/* ---- http_saving.c: gets while the node waits for the disk. ---- */
+
+/* Whether this request must wait until the save has ended. */
+bool saving_puts_off(struct exchange *exchange, const char *method, const char *path);
+
 /* ---- http_stream.c: answers that are sent in parts. ---- */
 
 /* Hands the response's stream to answer. Returns false without memory. */
@@ -135,6 +146,9 @@ bool streams_begin(struct exchange *exchange, struct answer *answer);
 
 /* Resumes the streams that have paused so that other requests could be served. */
 void streams_resume_paused(struct http *http);
+
+/* Closes the streams whose connections have ended during a save. */
+void streams_release_closed(struct http *http);
 
 /* Resumes the idle streams that have more to show; with is_all, every one. */
 void streams_wake(struct http *http, bool is_all);

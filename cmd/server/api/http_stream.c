@@ -55,7 +55,9 @@ static ssize_t read_stream(void *context, uint64_t position, char *buffer, size_
     (void)position;
     if (reading->gone)
         return CONNECTION_STREAM_ENDS; /* Not an error: libmicrohttpd would log it. */
-    count = api_stream_read(reading->stream, buffer, capacity < INT_MAX ? capacity : INT_MAX);
+    count = http->is_saving
+                ? API_STREAM_AGAIN
+                : api_stream_read(reading->stream, buffer, capacity < INT_MAX ? capacity : INT_MAX);
     if (count == 0)
         return CONNECTION_STREAM_ENDS;
     if (count == API_STREAM_AGAIN && !http->ends) {
@@ -76,8 +78,23 @@ static void close_stream(void *context)
     struct reading *reading = context;
 
     assert(!reading->list);
-    api_stream_close(reading->stream);
-    free(reading);
+    reading->next = reading->http->closed;
+    reading->http->closed = reading;
+    if (reading->http->is_saving)
+        reading->http->resumed = true;
+    else
+        streams_release_closed(reading->http);
+}
+
+void streams_release_closed(struct http *http)
+{
+    while (http->closed) {
+        struct reading *reading = http->closed;
+
+        http->closed = reading->next;
+        api_stream_close(reading->stream);
+        free(reading);
+    }
 }
 
 bool streams_begin(struct exchange *exchange, struct answer *answer)

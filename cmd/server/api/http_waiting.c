@@ -109,8 +109,10 @@ void http_finish(struct http *http, const struct gossip_result *result)
 {
     struct exchange *exchange = waiting_find_writer(http, result->ticket);
 
-    if (exchange && api_result(http->api, result, exchange->plain, &exchange->response))
-        resume(exchange);
+    if (!exchange || !api_result(http->api, result, exchange->plain, &exchange->response))
+        return;
+    resume(exchange);
+    http->answered_writers++;
 }
 
 /* Answers a request that waits for a condition, if the condition is true or the time is over. */

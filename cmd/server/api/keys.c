@@ -11,7 +11,7 @@ struct keys {
     struct gossip_values *values;
     uint64_t left; /* Keys still to show. */
     size_t least;  /* Show keys that have at least so many values. */
-    size_t looked; /* Values and deletes, in this turn. */
+    size_t looked; /* Keys, in this turn. */
 };
 
 static int next_key(struct api_stream *stream, struct text *ret_line)
@@ -21,19 +21,20 @@ static int next_key(struct api_stream *stream, struct text *ret_line)
     if (keys->left == 0)
         return 0;
     while (keys->looked++ < LOOK_AT_ONCE) {
-        struct gossip_value value = {.size = sizeof(value)};
-        int found = gossip_values_next(keys->values, &value);
+        int found = values_count_next(keys->values);
+        const char *key = values_rewind(keys->values);
+        size_t count = values_count(keys->values);
 
         if (found == GOSSIP_ERR_INDEXING)
             break;
         if (found <= 0)
             return found;
-        if (value.index > 0 || value.count < keys->least)
+        if (count == 0 || count < keys->least)
             continue;
         if (stream->plain)
-            text_add_escaped(ret_line, value.key, strlen(value.key), TEXT_ESCAPE_TERMINAL);
+            text_add_escaped(ret_line, key, strlen(key), TEXT_ESCAPE_TERMINAL);
         else
-            json_key(value.key, value.count, ret_line);
+            json_key(key, count, ret_line);
         text_add(ret_line, "\n");
         keys->left--;
         return 1;

@@ -38,6 +38,9 @@
       (struct MHD_Daemon *a, MHD_UNSIGNED_LONG_LONG *b), (a, b)) \
     X(return, const char *, lookup_connection_value, \
       (struct MHD_Connection *a, enum MHD_ValueKind b, const char *c), (a, b, c)) \
+    X(return, enum MHD_Result, lookup_connection_value_n, \
+      (struct MHD_Connection *a, enum MHD_ValueKind b, const char *c, size_t d, const char **e, \
+       size_t *f), (a, b, c, d, e, f)) \
     X(return, enum MHD_Result, queue_response, \
       (struct MHD_Connection *a, unsigned b, struct MHD_Response *c), (a, b, c)) \
     X(, void, resume_connection, (struct MHD_Connection *a), (a)) \

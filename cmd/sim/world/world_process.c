@@ -182,6 +182,9 @@ static int open_store(struct world_node *node, char *ret_explanation, size_t siz
         return error;
     }
     node->is_flipped = false;
+    /* Half of all nodes sync as `gossip node` does. */
+    if ((node->world->options.seed + node->number) % 2 == 1)
+        sqlite_store_set_waiter(node->store, world_read_during_sync, node);
     if (node->world->options.checkpoint_pages > 0)
         sqlite_store_checkpoint_every(node->store, node->world->options.checkpoint_pages);
     return GOSSIP_OK;

@@ -57,6 +57,26 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     return world_end_read(node, error);
 }
 
+int world_read_during_sync(void *context, int (*sync)(void *file), void *file)
+{
+    struct world_node *node = context;
+    struct world *world = node->world;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct gossip_query query = {.size = sizeof(query)};
+    struct gossip_values *values = NULL;
+
+    if (world->options.keys == 0 || node->state != WORLD_UP || node->gossip == NULL ||
+        !host_is_saving(node->gossip) || world_checker_of(node) == NULL ||
+        world_stands_still(world))
+        return sync(file);
+    /* The checker learns of the batch only after the save. An error of the disk fails that too. */
+    query.key = world_key((unsigned)(node->saves % world->options.keys), key);
+    if (gossip_values_open(node->gossip, &query, &values) >= 0)
+        (void)checker_read_values(world->checker, node->number, &query, values);
+    gossip_values_close(values);
+    return sync(file);
+}
+
 char *world_context(struct world *world, unsigned number, const char *key)
 {
     const struct gossip_query query = {.size = sizeof(query), .key = key};

@@ -162,6 +162,8 @@ bool health_poll_values(struct gossip *gossip)
     struct gossip_node *node = gossip->node;
     enum supply supply = node->readiness.supply;
 
+    if (gossip->is_saving)
+        return gossip->had_values && readiness_has_values(node);
     for (size_t i = 0; supply == SUPPLY_LACKING && !node->has_left && i < node->peers.count; i++) {
         if (node->peers.items[i]->state == GOSSIP_PEER_ALIVE)
             (void)pursue(gossip, node->peers.items[i], 1);

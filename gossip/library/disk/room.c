@@ -574,6 +574,8 @@ static int shrink(struct gossip *gossip, const struct gossip_usage *usage)
 
     if (room->shrink_ms > gossip->node->now_ms || floor_is_taking(&gossip->node->floor))
         return GOSSIP_OK; /* A floor that is arriving needs the free pages. */
+    if (!is_over && gossip->node->floor.marks.has_leftovers)
+        return GOSSIP_OK; /* It would move pages that the sweep is about to free. */
     if (!room->is_shrinking && !is_over && !has_many)
         return GOSSIP_OK;
     more = table_of(gossip)->ops->shrink(table_of(gossip));

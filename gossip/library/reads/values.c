@@ -195,6 +195,21 @@ static bool is_valid(const struct gossip_query *query)
            (query->after == NULL || strlen(query->after) <= GOSSIP_VALUE_KEY_MAX);
 }
 
+/* During a save, the node already counts the events of the batch. They must not show yet. */
+static int copy_saved_clock(const struct gossip *gossip, struct gossip_vclock *clock)
+{
+    const struct gossip_node *node = gossip->node;
+    int error = gossip_vclock_copy(clock, &node->have);
+
+    for (size_t i = 0; gossip->is_saving && i < node->have.count && error >= 0; i++) {
+        const struct author *author = node->authors.items[node->have.authors[i]];
+
+        if (author->batch_first != NO_INDEX)
+            error = gossip_vclock_set(clock, node->have.authors[i], author->saved);
+    }
+    return error;
+}
+
 int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
                        struct gossip_values **ret_values)
 {
@@ -221,7 +236,7 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
         memcpy(values->key, query.after, strlen(query.after) + 1);
     error = key_index_prepare(gossip->node);
     if (error >= 0)
-        error = gossip_vclock_copy(&values->clock, &gossip->node->have);
+        error = copy_saved_clock(gossip, &values->clock);
     if (error >= 0 && query.match == GOSSIP_MATCH_KEY)
         error = read_key(values, query.key);
     if (error < 0) {
@@ -355,6 +370,26 @@ int values_go_on(struct gossip_values *values, bool is_unsorted)
     if (error >= 0 && !values->has_walked)
         error = read_next_key(values);
     return error != 0 ? error : read_deferred_key(values);
+}
+
+int values_count_next(struct gossip_values *values)
+{
+    struct gossip_node *node = values->gossip->node;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct gossip_dot dot;
+    int found = stay(values);
+
+    if (found < 0 || (found = find_next_key(values, key)) <= 0)
+        return found;
+    found = siblings_find_sole(node, key, &values->clock, &dot);
+    if (found > 0)
+        found = key_index_is_plain_put(node, dot);
+    if (found <= 0)
+        return found < 0 ? found : note_listed(values, read_key(values, key));
+    values->siblings.count = 0;
+    values->puts = 1;
+    memcpy(values->key, key, strlen(key) + 1);
+    return 1;
 }
 
 /* Shows no key, unless it finds one that nothing can be prefetched for while none waits. */
