@@ -27,6 +27,7 @@ lab_sources = virtual_sources + files(
   'world/world_faults.c',
   'world/world_flips.c',
   'world/world_forget.c',
+  'world/world_keys.c',
   'world/world_process.c',
   'world/world_program.c',
   'world/world_retention.c',

@@ -363,7 +363,8 @@ static void revisit(struct gossip_node *node)
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
             continue;
         if (peer->revisits < REVISITS_MAX && !is_settled(node, peer) &&
-            uplink_has_turn(node, peer) && !presence_leaves_to_gateway(node, peer)) {
+            uplink_has_turn(node, peer) &&
+            !(peer->presence.is_closed && presence_leaves_to_gateway(node, peer))) {
             uplink_take_turn(node, peer);
             peer->revisits++;
             peer_want_exchange(&node->peers, peer);
@@ -377,19 +378,27 @@ static void revisit(struct gossip_node *node)
 static void slow_down(struct gossip_node *node)
 {
     uint64_t limit = GOSSIP_PERIOD_MAX_MS;
+    bool has_unsettled = false;
+    bool may_slow = true;
     size_t alive = 0;
 
-    for (size_t i = 0; i < node->peers.met_count; i++) {
+    for (size_t i = 0; i < node->peers.met_count && may_slow; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
+        bool is_ours;
 
-        if (peer->state != GOSSIP_PEER_ALIVE || presence_leaves_to_gateway(node, peer))
+        if (peer->state != GOSSIP_PEER_ALIVE)
             continue;
+        is_ours = !presence_leaves_to_gateway(node, peer);
+        alive += is_ours;
         if (!is_settled(node, peer)) {
-            revisit(node);
-            return;
+            has_unsettled = true;
+            may_slow = !is_ours;
         }
-        alive++;
     }
+    if (has_unsettled)
+        revisit(node);
+    if (!may_slow)
+        return;
     if (alive == 1)
         limit = KEEP_LEAST_MS;
     pace_slow_down(node, limit);

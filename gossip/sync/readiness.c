@@ -116,6 +116,11 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
     /* If the peer listed its authors while it was still filling, our goal may be too low. */
     if (has_become_filled && !peer->in_step && own < FILL_DONE)
         catch_up_ask_again(node, peer);
+    /* It has heard an older node since we found it in step, and may know more members now. */
+    if (own < FILL_DONE && peer->waiting_hops > 0 && opening->stage == FILL_BEGUN) {
+        peer->in_step = false;
+        peer_want_exchange(&node->peers, peer);
+    }
     peer->stage = opening->stage;
     peer->drained_hops = opening->stage == FILL_BEGUN ? opening->hops : 0;
     peer->waiting_hops = opening->stage == FILL_NEW ? opening->hops : 0;
@@ -263,7 +268,8 @@ static void count_alive(const struct gossip_node *node, const struct peer *peer,
                         struct tally *tally)
 {
     tally->near++;
-    tally->in_step += peer->in_step;
+    /* A peer that waits for an address to answer may have heard an older cluster there by now. */
+    tally->in_step += peer->in_step && peer->waiting_hops == 0;
     tally->has_witness |= is_believed(node, peer, tally);
     /* A limited member could stall a new cluster by claiming to be older, and never answering. */
     if (!coverage_is_limited(peer) || facts->has_answered)

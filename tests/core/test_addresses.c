@@ -209,6 +209,7 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
     enum {
         CONFIGURED,
         PROVEN,
+        OFTEN_BUT_CUT_OFF,
         WOKEN,
         ONLY_HEARD_OF = WOKEN,
         IS_SELF,
@@ -220,6 +221,7 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
+        bool is_often = why == TOO_OFTEN || why == OFTEN_BUT_CUT_OFF;
         struct target *target;
 
         halt(1);
@@ -231,12 +233,17 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
         target->is_self = why == IS_SELF;
         n1->peers.items[0]->end = why == IS_OUT ? n1->records.items[0] : NULL;
         n1->peers.items[0]->absence.before_ms = why == IS_ABSENT ? ABSENT_MS : 0;
-        for (int i = 0; i < (why == TOO_OFTEN ? 5 : why == TOO_SOON); i++) {
+        if (why == TOO_OFTEN) {
+            add_member(n1, 2, 0);
+            n1->peers.items[1]->address.port = 2;
+            peer_note_alive(&n1->peers, n1->peers.items[1]);
+        }
+        for (int i = 0; i < (is_often ? 5 : why == TOO_SOON); i++) {
             pass(n1, n1->options.period_ms);
             greet_wake(n1);
             target->due_ms = n1->now_ms + STORY_HOUR_MS;
         }
-        pass(n1, n1->options.period_ms - (why == TOO_SOON));
+        pass(n1, (1 + is_often) * n1->options.period_ms - (why == TOO_SOON));
         OK(try_publish(n1, NULL, 1));
         assert_int_equal(target->due_ms == n1->now_ms, why < WOKEN);
     }

@@ -120,7 +120,10 @@ static void complain_of_name(const struct joins *joins, struct join *join, const
     if (strcmp(join->trouble, explanation) == 0)
         return;
     snprintf(join->trouble, sizeof(join->trouble), "%s", explanation);
-    log_begin(log, is_own ? MESSAGE_ADVERTISE_UNRESOLVED : MESSAGE_JOIN_UNRESOLVED);
+    if (is_own)
+        log_begin(log, MESSAGE_ADVERTISE_UNRESOLVED);
+    else
+        log_begin(log, MESSAGE_JOIN_UNRESOLVED);
     log_add(log, is_own ? FIELD_ADDRESS : FIELD_JOIN, join->text);
     log_add(log, FIELD_REASON, explanation);
     log_add(log, FIELD_NEXT,

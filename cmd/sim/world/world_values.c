@@ -8,18 +8,6 @@
 #include "cmd/base/allocate.h"
 #include "gossip/library/service.h"
 
-const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
-{
-    size_t size = (size_t)snprintf(ret_key, GOSSIP_VALUE_KEY_MAX + 1, "k%u%s", number / 3,
-                                   number % 3 == 1 ? "\xc3\xa4" : "");
-
-    if (number % 3 == 2) {
-        memset(ret_key + size, '/', GOSSIP_VALUE_KEY_MAX - size);
-        ret_key[GOSSIP_VALUE_KEY_MAX] = '\0';
-    }
-    return ret_key;
-}
-
 /* A node that was told something since its last run has not saved it, so the checker cannot know
  * it. */
 bool world_can_read(const struct world_node *node)
@@ -55,26 +43,6 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
         *ret_context = room_string(gossip_values_context(values));
     gossip_values_close(values);
     return world_end_read(node, error);
-}
-
-int world_read_during_sync(void *context, int (*sync)(void *file), void *file)
-{
-    struct world_node *node = context;
-    struct world *world = node->world;
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
-    struct gossip_query query = {.size = sizeof(query)};
-    struct gossip_values *values = NULL;
-
-    if (world->options.keys == 0 || node->state != WORLD_UP || node->gossip == NULL ||
-        !host_is_saving(node->gossip) || world_checker_of(node) == NULL ||
-        world_stands_still(world))
-        return sync(file);
-    /* The checker learns of the batch only after the save. An error of the disk fails that too. */
-    query.key = world_key((unsigned)(node->saves % world->options.keys), key);
-    if (gossip_values_open(node->gossip, &query, &values) >= 0)
-        (void)checker_read_values(world->checker, node->number, &query, values);
-    gossip_values_close(values);
-    return sync(file);
 }
 
 char *world_context(struct world *world, unsigned number, const char *key)

@@ -236,8 +236,11 @@ static int evict(struct gossip *gossip, const uint8_t *key, const struct gossip_
 {
     struct remains remains = {0};
     bool is_news = false;
-    int error = find_remains(gossip->node, key, kept, &remains, &is_news);
+    /* A cut may release held events, and their stamps are held against the wall clock. */
+    int error = handle_step_time(gossip);
 
+    if (error >= 0)
+        error = find_remains(gossip->node, key, kept, &remains, &is_news);
     if (error >= 0)
         error = is_news ? take_parts(gossip, key, &remains, cluster) : GOSSIP_ERR_EXISTS;
     free(remains.last);

@@ -21,9 +21,8 @@ int own_records_take(struct gossip *gossip, const uint8_t *bytes, size_t size)
 {
     struct archive_block block = {.kind = ARCHIVE_RECORD, .record = {bytes, size}};
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
-    /* Update the node's time first. A new member's absence counts from that time, and so do the
-     * stamps of held events that a revocation releases. */
-    int error = handle_step_time(gossip);
+    /* Update the node's time first, because a new member's absence counts from that time. */
+    int error = bytes[0] == GOSSIP_SIGNED_CERTIFICATE ? handle_step_time(gossip) : GOSSIP_OK;
 
     if (error >= 0)
         error = gossip_node_import(gossip->node, &block, &verdict);
