@@ -1,3 +1,4 @@
+/* The start of the command: main() prepares the process, and runs the verb that was named. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>

@@ -1,3 +1,4 @@
+/* `gossip admit`: let in a node that a replaced or removed key has admitted. */
 #include "cmd/args/command.h"
 
 static const struct command_option options[] = {

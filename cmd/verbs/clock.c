@@ -1,3 +1,4 @@
+/* `gossip clock`: show the clock: how many events of each author are here. */
 #include "cmd/args/command.h"
 
 #include "cmd/verbs/common/ask.h"

@@ -1,3 +1,4 @@
+/* `gossip dismiss`: end the alarms about revoked keys that have signed. */
 #include "cmd/args/command.h"
 
 static const struct command_option options[] = {

@@ -1,3 +1,4 @@
+/* `gossip evict`: put out a member whose key is stolen, and cut its events. */
 #include "cmd/args/command.h"
 
 #include <stddef.h>

@@ -1,3 +1,4 @@
+/* `gossip export`: write events to a file that anybody can verify. */
 #include "cmd/args/command.h"
 
 #include <stddef.h>

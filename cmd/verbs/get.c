@@ -1,3 +1,4 @@
+/* `gossip get`: print the value of a key, or all if they conflict. */
 #include "cmd/args/command.h"
 
 #include <stdio.h>

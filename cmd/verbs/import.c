@@ -1,3 +1,4 @@
+/* `gossip import`: add events from an exported file, or check the file. */
 #include "cmd/args/command.h"
 
 #include <errno.h>

@@ -1,3 +1,4 @@
+/* `gossip invite`: print a line with which another machine can join. */
 #include "cmd/args/command.h"
 
 #include <inttypes.h>

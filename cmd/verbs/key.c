@@ -1,3 +1,4 @@
+/* `gossip key`: show who the node is: its public key, name and certificate. */
 #include "cmd/args/command.h"
 
 #include <stddef.h>

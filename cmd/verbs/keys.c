@@ -1,3 +1,4 @@
+/* `gossip keys`: list the keys that have a value. */
 #include "cmd/args/command.h"
 
 #include "cmd/verbs/common/keyed.h"

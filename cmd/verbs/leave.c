@@ -1,3 +1,4 @@
+/* `gossip leave`: take this node out of the cluster, for ever. */
 #include "cmd/args/command.h"
 
 #include <inttypes.h>

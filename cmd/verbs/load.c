@@ -1,3 +1,4 @@
+/* `gossip load`: write many values from a file. */
 #include "cmd/args/command.h"
 
 #include <errno.h>

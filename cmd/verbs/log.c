@@ -1,3 +1,4 @@
+/* `gossip log`: show all events, each after its causes. */
 #include "cmd/args/command.h"
 
 #include <stddef.h>

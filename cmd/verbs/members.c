@@ -1,3 +1,4 @@
+/* `gossip members`: show who takes part, and with which rights. */
 #include "cmd/args/command.h"
 
 #include "cmd/answers/fields.h"

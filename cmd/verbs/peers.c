@@ -1,3 +1,4 @@
+/* `gossip peers`: show the other nodes. */
 #include "cmd/args/command.h"
 
 #include <sys/ioctl.h>

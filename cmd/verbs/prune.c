@@ -1,3 +1,4 @@
+/* `gossip prune`: remove old events that all members have. */
 #include "cmd/args/command.h"
 
 #include <inttypes.h>

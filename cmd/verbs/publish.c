@@ -1,3 +1,4 @@
+/* `gossip publish`: write an event. */
 #include "cmd/args/command.h"
 
 #include <stddef.h>

@@ -1,3 +1,4 @@
+/* `gossip relation`: tell whether one event came before another, and why. */
 #include "cmd/args/command.h"
 
 const struct command command_relation = {

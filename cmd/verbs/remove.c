@@ -1,3 +1,4 @@
+/* `gossip remove`: put out members that are gone, and keep what they wrote. */
 #include "cmd/args/command.h"
 
 #include <inttypes.h>

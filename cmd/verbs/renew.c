@@ -1,3 +1,4 @@
+/* `gossip renew`: replace the key of a node, or of the cluster. */
 #include "cmd/args/command.h"
 
 #include <errno.h>

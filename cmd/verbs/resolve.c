@@ -1,3 +1,4 @@
+/* `gossip resolve`: merge the values of a key into one. */
 #include "cmd/args/command.h"
 
 #include <poll.h>

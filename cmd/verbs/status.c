@@ -1,3 +1,4 @@
+/* `gossip status`: say whether the node is well, and what to do if not. */
 #include "cmd/args/command.h"
 
 #include <stddef.h>

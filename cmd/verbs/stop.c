@@ -1,3 +1,4 @@
+/* `gossip stop`: end a running node. */
 #include "cmd/args/command.h"
 
 const struct command command_stop = {

@@ -1,3 +1,4 @@
+/* `gossip top`: show who lags and why, rates and the last events, live. */
 #include "cmd/args/command.h"
 
 #include <errno.h>

@@ -1,3 +1,4 @@
+/* `gossip undo`: take back puts and deletes. */
 #include "cmd/args/command.h"
 
 #include <inttypes.h>

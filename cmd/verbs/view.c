@@ -1,3 +1,4 @@
+/* `gossip view`: print the values under a prefix, and follow their changes. */
 #include "cmd/args/command.h"
 
 #include <errno.h>

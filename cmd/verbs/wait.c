@@ -1,3 +1,4 @@
+/* `gossip wait`: wait until a node is up, in step, or has certain events. */
 #include "cmd/args/command.h"
 
 #include <errno.h>

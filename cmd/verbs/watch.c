@@ -1,3 +1,4 @@
+/* `gossip watch`: show events as they are delivered. */
 #include "cmd/args/command.h"
 
 #include <string.h>

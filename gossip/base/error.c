@@ -1,3 +1,4 @@
+/* The text of each error, and the names of notices and verdicts. */
 #include "gossip/gossip.h"
 
 const char *gossip_strerror(int error)

@@ -1,3 +1,4 @@
+/* Comparing and merging vector clocks. */
 #include "gossip/vclock.h"
 
 #include <stdlib.h>

@@ -1,3 +1,4 @@
+/* Vector clocks as text and as JSON. */
 #include "gossip/vclock.h"
 
 #include <inttypes.h>

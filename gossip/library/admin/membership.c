@@ -1,3 +1,4 @@
+/* Listing the members, and what they have received. */
 #include "gossip/membership.h"
 
 #include <string.h>
