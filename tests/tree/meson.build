@@ -32,6 +32,7 @@ rules = {
   'core_symbols': [gossip_static],
   'layers': [meson.project_build_root()],
   'circles': [meson.project_build_root()],
+  'described': [],
   'documented': [],
   'fields': [],
   'headers': [compiler],

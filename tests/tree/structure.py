@@ -566,23 +566,41 @@ def circles(root, build, nm="nm", allowed=None):
 
 
 def mapped(root):
-    """docs/architecture.md has every layer, the highest first, and each file of ROWS in its row. Each
-    file that it lists below the heading of a folder is there."""
+    """docs/architecture.md has every layer, the highest first."""
     text = (root / "docs/architecture.md").read_text(encoding="utf-8")
     shown = re.findall(r"^\| `(\w+)/([\w/]*)` \|", text, re.M)
     for folder, names in LAYERS.items():
         listed = [name.rstrip("/") for top, name in shown if top == folder]
         if listed != names[::-1]:
             yield f"docs/architecture.md: has {listed} in {folder}/, and LAYERS has {names[::-1]}"
-    for folder, places in PLACES.items():
-        section = text.partition(f"`{folder}/`, file by file\n")[2].partition("\n#")[0]
-        listed = {(name, int(row)) for row, name in re.findall(r"^\| (\d+) \| `(\w+)(?:\.c|/)` \|", section, re.M)}
-        for name, row in sorted(listed ^ {(name, row) for name, (row, _) in places.items()}):
-            yield f"docs/architecture.md: differs from ROWS about {name} in row {row} of {folder}/"
-    for folder, section in re.findall(r"^### `([\w/]+)`\n(.*?)(?=^#)", text, re.M | re.S):
-        for name in re.findall(r"`(.*?)`", " ".join(re.findall(r"^\| (.*?) \|", section, re.M))):
-            if (root / folder).is_dir() and not (root / folder / name).is_file():
-                yield f"docs/architecture.md: there is no {folder}{name}"
+
+
+def opening_sentence(path):
+    """The first sentence of the comment with which a file begins; empty without such a comment or file."""
+    text = path.read_text(encoding="utf-8") if path.is_file() else ""
+    comment = re.match(r'/\*(.*?)\*/|"""(.*?)"""|((?://[^\n]*\n)+)', text, re.S)
+    if not comment:
+        return ""
+    paragraph = re.sub(r"(?m)^ *(\*|//)", "", comment[comment.lastindex]).strip().split("\n\n")[0]
+    return re.split(r"(?<=[.?])(?<!\.\.\.) ", " ".join(paragraph.split()))[0]
+
+
+def jobs(root):
+    """(path from the root, opening sentence) of each source file of the product, for scripts/list-files.
+    A header that has a .c file is listed as that file, and its comment is preferred."""
+    for directory in (*PRODUCT, "python/gossip_node"):
+        for path in sorted((root / directory).rglob("*")):
+            if path.suffix == ".c":
+                yield path.relative_to(root), opening_sentence(path.with_suffix(".h")) or opening_sentence(path)
+            elif path.suffix in (".py", ".js", ".proto") or (path.suffix == ".h" and not path.with_suffix(".c").exists()):
+                yield path.relative_to(root), opening_sentence(path)
+
+
+def described(root):
+    """Each source file of the product, or its header, begins with a comment that scripts/list-files prints."""
+    for path, job in jobs(root):
+        if not job:
+            yield f"{path}: begin it, or its header, with a comment that says what its job is"
 
 
 def without_code(text):
@@ -890,7 +908,7 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, border, layers, circles, mapped, links, owners, fields, core_symbols, museum, limits, said, printed_json,
+          for check in (arrows, border, layers, circles, mapped, described, links, owners, fields, core_symbols, museum, limits, said, printed_json,
                         symbols, server_symbols, sim_symbols, documented, headers, cplusplus, layout, tests)}
 
 

@@ -217,8 +217,6 @@ class Structure(unittest.TestCase):
                                       ("flow", "serve", 0), ("attic", "pull", 1)]:
             found = self.faults_of_call(f"gossip/sync/{caller}", f"gossip/sync/{called}")
             self.assertEqual(len(found), count, found)
-        page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
-        self.check(structure.mapped, {"docs/architecture.md": page.replace("| `pull.c` |", "|")}, "about pull ")
 
     def test_order_of_library(self):
         for caller, called, count in [("service", "disk/room", 0), ("disk/room", "service", 1),
@@ -246,8 +244,26 @@ class Structure(unittest.TestCase):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
         self.check(structure.mapped, {"docs/architecture.md": page.replace("| `cmd/args/` |", "|")},
                    "in cmd/")
-        self.check(structure.mapped, {"docs/architecture.md": page + "### `docs/`\n| `gone.c` | x |\n#"},
-                   "no docs/gone.c")
+
+    def test_described(self):
+        good = {"gossip/a.h": "/*\n * Holds a\n * thing. And more.\n */\n", "gossip/a.c": "/* Why. */\n",
+                "cmd/b.c": "/* Does b. */\n", "cmd/c.js": "// Draws\n// c.\n", "python/gossip_node/d.py": '"""Is d."""'}
+        self.check(structure.described, good)
+        with tempfile.TemporaryDirectory() as directory:
+            self.assertEqual([job for _, job in structure.jobs(tree(directory, good))],
+                             ["Holds a thing.", "Does b.", "Draws c.", "Is d."])
+        for name, text in [("store/e.c", "int e; /* Late. */\n"), ("store/e.h", "/* */\n"), ("cmd/e.js", "e()\n")]:
+            self.check(structure.described, {**good, name: text}, name)
+
+    def test_list_files(self):
+        printed = subprocess.run([ROOT / "scripts/list-files"], capture_output=True, text=True, check=True).stdout
+        self.assertEqual(printed.count("| `"), len(list(structure.jobs(ROOT))))
+        for folder, places in structure.PLACES.items():
+            for name, (row, _) in places.items():
+                if (ROOT / folder / f"{name}.c").exists():
+                    self.assertIn(f"| {row} | `{name}.c` | ", printed.partition(f"## `{folder}/`")[2].partition("\n#")[0])
+        refused = subprocess.run([ROOT / "scripts/list-files", "docs"], capture_output=True, check=False)
+        self.assertEqual((refused.returncode, refused.stdout), (1, b""))
 
     def test_links(self):
         good = {"docs/a.md": "# A `b`, c\n[x](#a-b-c) [y](../README.md) [z](https://example.org)\n",
