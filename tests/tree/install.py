@@ -151,9 +151,6 @@ def check_programs(root, place, compiler, packages):
     check_tutorial(root, place, {**packages, "LD_LIBRARY_PATH": library})
     check_ledger(root, place, compiler, flags("gossip-sim", "sqlite3"), library,
                  next(folder for folder in Path(library).parents if (folder / "bin/gossip").exists()) / "bin/gossip")
-    page = (root / "README.md").read_text(encoding="utf-8")
-    (place / "first.c").write_text(re.search(r"```c\n(.*?)```", page, re.S)[1], encoding="utf-8")
-    run(compiler, "-Wall", "-Wextra", "-Werror", "-o", place / "first", place / "first.c", *flags("gossip-server"))
 
 
 def check_readme(root, place, library, packages):

@@ -98,8 +98,10 @@ class Texts(unittest.TestCase):
                     self.assertTrue(not first or first[0].startswith("["), f"link it to concepts.md#{word}")
 
     def test_the_readme_leads_to_each_page(self):
-        linked = re.findall(r"\]\(docs/([^)#]+)", readme.section(read(ROOT / "README.md"), "Pages"))
-        pages = {str(page.relative_to(ROOT / "docs")) for page in ALL[1:]}
+        index = ROOT / "docs/README.md"
+        self.assertIn("](docs/README.md)", readme.section(read(ROOT / "README.md"), "Pages"))
+        linked = re.findall(r"\]\(([^)#]+)", read(index))
+        pages = {str(page.relative_to(index.parent)) for page in ALL[1:] if page != index}
         self.assertEqual(pages - set(linked), set())
 
     def test_guides_have_the_settings_of_their_scripts(self):
