@@ -20,7 +20,7 @@ scripts = {
     'quick': true},
   'prerequisites': {'args': [], 'suites': ['structure']},
   'readme_to_service': {'args': [gossip_command, tree], 'timeout': 600, 'sanitized': false},
-  'two_machines': {'args': [gossip_command, tree / 'README.md', tree / 'docs/tutorials/cluster.md'],
+  'two_machines': {'args': [gossip_command, tree / 'README.md'],
     'quick': true},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},
 }
