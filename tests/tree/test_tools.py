@@ -4,6 +4,7 @@
 import json
 import os
 import shutil
+import re
 import subprocess
 import sys
 import tempfile
@@ -257,7 +258,7 @@ class Structure(unittest.TestCase):
 
     def test_list_files(self):
         printed = subprocess.run([ROOT / "scripts/list-files"], capture_output=True, text=True, check=True).stdout
-        self.assertEqual(printed.count("| `"), len(list(structure.jobs(ROOT))))
+        self.assertEqual(len(re.findall(r"(?m)^(?:\| \d+ )?\| `", printed)), len(list(structure.jobs(ROOT))))
         for folder, places in structure.PLACES.items():
             for name, (row, _) in places.items():
                 if (ROOT / folder / f"{name}.c").exists():
