@@ -20,8 +20,11 @@ enum {
 
 static uint64_t unanswered_limit_ms(const struct gossip_node *node, const struct peer *peer)
 {
+    /* A late welcome is no excuse until an exchange has confirmed that the path is slow. */
+    uint64_t patience_ms = peer->leap_ms != 0 ? 2 * peer->usual_ms : peer_patience(peer);
+
     return most(most(UNANSWERED_LEAST_MS, node_periods(node, UNANSWERED_PERIODS)),
-                UNANSWERED_TRIES * peer_patience(peer));
+                UNANSWERED_TRIES * patience_ms);
 }
 
 /* Whether we still ask. After a longer pause the peer was away, or this node has slept. */

@@ -388,6 +388,8 @@ int addresses_ask(struct gossip_node *node)
     struct wire_addresses addresses = {.ask = {ids, 0}};
     uint32_t asked = NO_PEER;
     uint32_t guesser = NO_PEER;
+    const struct peer *gateway = presence_gateway(node);
+    bool asks_gateway = false;
     uint64_t alive = 0;
     size_t size;
     int error;
@@ -406,8 +408,14 @@ int addresses_ask(struct gossip_node *node)
             addresses.ask.size += GOSSIP_ID_SIZE;
             if (guesser == NO_PEER)
                 guesser = suspicion_guesser(node, peer);
+            asks_gateway =
+                asks_gateway || (gateway != NULL && may_have_moved(node, peer) &&
+                                 presence_peer_hears(&gateway->spread, peer->certificate.node));
         }
     }
+    /* Other peers may leave the member to the gateway, and then do not vouch for it. */
+    if (asks_gateway && gateway != NULL)
+        asked = gateway->number;
     if (asked == NO_PEER || addresses.ask.size == 0)
         return GOSSIP_OK;
     size = wire_encode_addresses(&addresses, message, sizeof(message) - 1);
