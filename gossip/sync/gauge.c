@@ -37,7 +37,8 @@ static bool is_old(const struct gossip_node *node)
 
 void gauge_review(struct gossip_node *node, const struct peer *peer)
 {
-    if (node->gauge.due_ms == 0 && peer_is_far(peer) && node->lasting.without == 0 && is_old(node))
+    if (node->gauge.due_ms == 0 && peer_is_far(peer) && peer_can(peer, CAN_TAKE_LIGHT_PUSHES) &&
+        node->lasting.without == 0 && is_old(node))
         node->gauge.due_ms = node->now_ms + pace_jitter(node, FIRST_PAUSE_MS);
 }
 

@@ -59,7 +59,7 @@ GUARD(near_and_old_peers_get_no_train)
     for (size_t i = 0; i < n1->peers.count; i++)
         n1->peers.items[i]->holdings.version = GOSSIP_VERSION_NUMBER(0, 6, 0);
     gauge_review(n1, peer_of(n1, n2));
-    assert_int_equal(send_train(), 0);
+    assert_int_equal(gauge_deadline(n1), UINT64_MAX);
 }
 
 int main(void)
