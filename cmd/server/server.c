@@ -46,7 +46,7 @@ enum {
     SOCKET_GONE_MS = 2000,
     SOCKET_LOOK_MS = 500,
     SOCKET_RETRY_MS = 60000,
-    TOKENS_LATE_MS = 500, /* A sync may put off the look at the file of tokens for so long. */
+    TOKENS_LATE_MS = 200, /* A sync may put off the look at the file of tokens for so long. */
     /* A commit waits for writers at most so long, and at most one part in so many of a sync. */
     GATHER_MS = 5,
     GATHER_PART = 5,

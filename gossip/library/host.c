@@ -11,6 +11,7 @@
 #include "gossip/members/members.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/beacons.h"
 #include "gossip/sync/readiness.h"
 #include "gossip/sync/greet.h"
@@ -136,6 +137,11 @@ enum store_files host_store_files(const struct gossip *gossip, bool looks)
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
 {
     return queue_pop_result(gossip, REQUESTER_SERVER, ret_result);
+}
+
+void host_note_observer(struct gossip *gossip)
+{
+    pace_note_observer(gossip->node);
 }
 
 void host_hurry_receipts(struct gossip *gossip)

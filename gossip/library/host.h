@@ -128,6 +128,9 @@ void queue_review(struct gossip *gossip,
 /* Gives the result STOPPED to all publications that are not written. Call it after a run. */
 void queue_stop(struct gossip *gossip);
 
+/* As pace_note_observer(). */
+void host_note_observer(struct gossip *gossip);
+
 /* Asks members for their receipts without the usual pause. */
 void host_hurry_receipts(struct gossip *gossip);
 

@@ -127,6 +127,8 @@ bool presence_may_be_closed(const struct gossip_node *node, const struct peer *p
 {
     const struct hearing *hearing = &node->peers.hearing;
 
+    if (node->lasting.without != 0)
+        return false; /* An experiment keeps to the plain rules. */
     if (peer->presence.is_closed)
         return true;
     if (!peer_is_far(peer) || node->now_ms - peer->presence.heard_ms <= KEEP_LEAST_MS)

@@ -10,6 +10,7 @@ enum {
      * once. */
     TELL_APART_MS = 20,
     ALERT_PERIODS = 10,
+    OBSERVED_MS = 300000, /* Longer than monitors usually leave between two looks. */
     /* A cluster is calm with up to three events a second, and a burst of six. */
     EVENT_MS = 333,
     CALM_MS = 6 * EVENT_MS,
@@ -32,8 +33,14 @@ void pace_note_event(struct gossip_node *node, bool is_light)
 {
     node->pace.events_ms =
         least(most(node->pace.events_ms, node->now_ms) + EVENT_MS, node->now_ms + 2 * CALM_MS);
-    if (!is_light || !pace_is_calm(node) || node->lasting.start.wants_receipts)
+    if (!is_light || !pace_is_calm(node) || node->lasting.start.wants_receipts ||
+        node->now_ms < node->pace.observed_ms)
         node_wake(node);
+}
+
+void pace_note_observer(struct gossip_node *node)
+{
+    node->pace.observed_ms = node->now_ms + OBSERVED_MS;
 }
 
 bool pace_has_events(const struct gossip_node *node)

@@ -15,6 +15,10 @@ void node_wake(struct gossip_node *node);
  */
 void pace_note_event(struct gossip_node *node, bool is_light);
 
+/* Somebody has looked how many peers are in step, which only exchanges show. So for some minutes
+ * all events wake the node. */
+void pace_note_observer(struct gossip_node *node);
+
 /* Whether an event has come in the last few periods. */
 bool pace_has_events(const struct gossip_node *node);
 

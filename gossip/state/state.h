@@ -150,8 +150,9 @@ struct pace {
     size_t told_count;     /* and how many peers we told. */
     uint64_t addresses_ms; /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;
-    bool is_remote;     /* Most peers are far, so small events may go as light pushes. */
-    uint64_t events_ms; /* A third of a second for each new event; it runs ahead if many come. */
+    uint64_t observed_ms; /* See pace_note_observer(): until then. */
+    bool is_remote;       /* Most peers are far, so small events may go as light pushes. */
+    uint64_t events_ms;   /* A third of a second for each new event; it runs ahead if many come. */
 };
 
 /* sync/light.h */
@@ -223,11 +224,13 @@ enum gauge_section { GAUGE_HEAD, GAUGE_BALLAST, GAUGE_TAIL, GAUGE_SECTIONS };
 
 /* sync/gauge.h */
 struct gauge {
-    uint64_t due_ms; /* Of the next train; 0: none is planned. */
-    uint64_t name;   /* Of the train that is running; 0: none is. */
-    uint64_t rate;   /* What a first train has found, if that was a limit; else 0. */
-    unsigned delays; /* How often new peers have put a train off. */
-    unsigned trains; /* Since the gauge last rested. */
+    uint64_t due_ms;          /* Of the next train; 0: none is planned. */
+    uint64_t name;            /* Of the train that is running; 0: none is. */
+    uint64_t rate;            /* What a first train has found, if that was a limit; else 0. */
+    struct peer *timer;       /* The peer whose answers time the running train, */
+    struct peer *first_timer; /* and the one that timed a first train. */
+    unsigned delays;          /* How often new peers have put a train off. */
+    unsigned trains;          /* Since the gauge last rested. */
     /* For each section of the train, how many answers have come, and when. */
     struct gauge_answers {
         unsigned count;

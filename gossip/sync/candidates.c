@@ -159,9 +159,22 @@ struct peer *candidates_find_forwarder(const struct gossip_node *node)
     return gateway != NULL ? gateway : find_best(node, suits_as_forwarder);
 }
 
+/* Whether peer could be the monitor, and is the one that the forwarder should check (light.h). */
+static bool follows_forwarder(const struct gossip_node *node, const struct peer *peer)
+{
+    return candidates_may_monitor(node, peer) && barred_ms(node, peer) == 0 &&
+           !presence_may_be_closed(node, peer) &&
+           peers_before(&node->peers, peer->certificate.key) == node_forwarder(node);
+}
+
 struct peer *candidates_find_monitor(const struct gossip_node *node)
 {
-    return find_best(node, candidates_may_monitor);
+    struct peer *best = find_best(node, candidates_may_monitor);
+    struct peer *next =
+        node->pace.is_remote && !uplink_is_dear(node) ? find_best(node, follows_forwarder) : NULL;
+
+    return best != NULL && next != NULL && next->near_ms <= 2 * best->near_ms + RTT_FAR_MS ? next
+                                                                                           : best;
 }
 
 bool candidates_may_answer(const struct gossip_node *node)

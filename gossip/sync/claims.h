@@ -20,7 +20,7 @@
  *   1. Every claim ends by itself, and only the author's own runs prolong it.
  *   2. A race ends when one peer is much faster or nearly done. The loser's pull ends.
  *   3. An announced rate only decides who may challenge. A challenger that is not half as fast
- * again as the old source is passed over for a time that doubles with each failure.
+ *      again as the old source is passed over for a time that doubles with each failure.
  *   4. When a pull ends without what was promised, the other peers are asked at once.
  *
  * claims_check() asserts that claims end, and that a timer runs for each.

@@ -161,6 +161,11 @@ static void replace(struct gossip_node *node)
     hand_on(node);
 }
 
+bool forward_may_be_light(const struct gossip_node *node, uint64_t bytes)
+{
+    return light_suits(node, bytes) && !(node->receipts.is_hurried && node->forwarding.is_around);
+}
+
 bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes)
 {
     struct forwarding *forwarding = &node->forwarding;
@@ -193,7 +198,7 @@ bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uin
     forwarding->handed = node->authors.items[author]->stored.have;
     forwarding->handed_bytes += bytes;
     forwarding->is_light =
-        light_suits(node, bytes) && peer_can(forwarding->forwarder, CAN_TAKE_LIGHT_PUSHES);
+        forward_may_be_light(node, bytes) && peer_can(forwarding->forwarder, CAN_TAKE_LIGHT_PUSHES);
     if (forwarding->state == FORWARDING_IDLE)
         watch_now(forwarding, node->now_ms + (forwarding->is_light
                                                   ? TICK_MS / 2 + 2 * forwarding->forwarder->near_ms
@@ -421,7 +426,7 @@ enum gossip_verdict forward_receive(struct gossip_node *node, uint32_t number, s
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (message.step == FORWARD_ANSWER + FORWARD_OFFER)
-        *ret_error = gauge_note_answer(node, message);
+        *ret_error = gauge_note_answer(node, peer, message);
     if (forwarding->state == FORWARDING_DIRECT ||
         memcmp(message.author, node->authors.items[forwarding->author]->stored.id,
                GOSSIP_ID_SIZE) != 0)

@@ -40,6 +40,10 @@ enum gossip_verdict forward_receive(struct gossip_node *node, uint32_t peer, str
  * go to the forwarder. */
 bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uint64_t bytes);
 
+/* After that call: whether the events may go as a light push. A write that waits for members may
+ * not if NATs may have closed their paths, because a usual push makes them open those. */
+bool forward_may_be_light(const struct gossip_node *node, uint64_t bytes);
+
 /* Whether to push nothing for now. A very slow line has just been found full, and direct pushes
  * would drown the search for a forwarder. */
 bool forward_is_sought(const struct gossip_node *node);

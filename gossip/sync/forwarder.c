@@ -90,7 +90,7 @@ int forwarder_answer(struct gossip_node *node, struct peer *writer, struct forwa
         have = author_have(node->authors.items[author]);
     if (question.step == FORWARD_PASS && fitness_own(node) != FITNESS_UNABLE)
         begin_passing(node, writer, author, question.seq);
-    else
+    else if (author != NO_AUTHOR || get_fixed(question.author, 8) == 0) /* Not for a train. */
         writer->lease.until_ms = 0;
     if (question.step == FORWARD_CHECK && have > 0 && !node->authors.items[author]->came_light)
         sweep(node, writer, author, least(have, question.seq));

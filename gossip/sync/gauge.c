@@ -60,7 +60,8 @@ static uint64_t find_rate(const struct gauge *gauge)
                : (uint64_t)BALLAST_BYTES * 1000 / (tail_ms - expected_ms);
 }
 
-int gauge_note_answer(struct gossip_node *node, struct forward_message answer)
+int gauge_note_answer(struct gossip_node *node, const struct peer *peer,
+                      struct forward_message answer)
 {
     struct gauge *gauge = &node->gauge;
     struct gauge_answers *answers;
@@ -68,7 +69,8 @@ int gauge_note_answer(struct gossip_node *node, struct forward_message answer)
     int error = GOSSIP_OK;
 
     if (gauge->name == 0 || get_fixed(answer.author, 8) != gauge->name ||
-        answer.author[8] >= GAUGE_SECTIONS)
+        answer.author[8] >= GAUGE_SECTIONS ||
+        (answer.author[8] == GAUGE_BALLAST) == (peer == gauge->timer))
         return GOSSIP_OK;
     answers = &gauge->answers[answer.author[8]];
     if (answers->count++ == 0)
@@ -82,6 +84,7 @@ int gauge_note_answer(struct gossip_node *node, struct forward_message answer)
     uplink_note_gauged(node, rate);
     if (gauge->rate == 0 && rate != RATE_WIDE) {
         gauge->rate = rate;
+        gauge->first_timer = gauge->timer;
         gauge->name = gauge->trains = 0;
         gauge->due_ms = node->now_ms + pace_jitter(node, FIRST_PAUSE_MS);
     } else {
@@ -175,6 +178,12 @@ int gauge_time(struct gossip_node *node)
     gauge->due_ms =
         node->now_ms +
         pace_jitter(node, (FIRST_PAUSE_MS + peer_patience(stations.nearest)) << gauge->trains++);
+    /* One peer could make our line seem slow by answering late. */
+    if (gauge->rate != 0 && stations.nearest == gauge->first_timer) {
+        stations.nearest = stations.others[0];
+        stations.others[0] = gauge->first_timer;
+    }
+    gauge->timer = stations.nearest;
     gauge->name = 1 + random_below(&node->random, UINT64_MAX);
     memset(gauge->answers, 0, sizeof(gauge->answers));
     for (enum gauge_section section = 0; section < GAUGE_SECTIONS && error >= 0; section++)

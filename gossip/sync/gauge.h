@@ -8,8 +8,8 @@
  * reader should know which of its sources are slow before it has waited for each.
  *
  * So the node sends a train: a few small questions to one peer, then ballast to other peers, then
- * more questions. Only our own line has carried the ballast, so only our own line can have put a
- * gap between the answers (tailgating: Lai and Baker, 2000).
+ * more questions. Only our own line has carried the ballast, so an honest peer's answers have
+ * a gap that shows its rate (tailgating: Lai and Baker, 2000).
  *
  * THE STATES
  *
@@ -24,7 +24,8 @@
  *   2. The gap counts from the last answer before the ballast to the first one behind it. So jitter
  *      makes a line seem faster, and hardly ever slower. A shaper that lets bursts through does the
  *      same. The flows correct that later.
- *   3. A second train checks a limit, and the greater rate counts.
+ *   3. A second train to another peer checks a limit, and the greater rate counts. So one peer that
+ *      answers late cannot make the line seem slow.
  *   4. The train fits the shortest queue that lines have, which is four full datagrams.
  *
  * gauge_check() asserts the states.
@@ -38,7 +39,8 @@
 void gauge_review(struct gossip_node *node, const struct peer *peer);
 
 /* A peer has answered a question about its fitness. NOMEM. */
-int gauge_note_answer(struct gossip_node *node, struct forward_message answer);
+int gauge_note_answer(struct gossip_node *node, const struct peer *peer,
+                      struct forward_message answer);
 
 /* NOMEM. */
 int gauge_time(struct gossip_node *node);

@@ -12,6 +12,7 @@ enum {
     PEERS_MAX = 256,
     FIRST_CHECK_PERIODS = 3,
     LAST_CHECK_MS = 20000,
+    UNDER_WAY_MS = 333, /* In a calm cluster, events come at most so often. */
 };
 
 void light_review(struct gossip_node *node)
@@ -48,7 +49,7 @@ void light_note_push(struct gossip_node *node, const struct peer *source, const 
 
     light->pushed_ms = node->now_ms;
     light->idle_checks = 0;
-    if (light->pause_ms != pause_ms) {
+    if (light->pause_ms != pause_ms || light->due_ms == 0) {
         light->pause_ms = pause_ms;
         light->due_ms = least(light->due_ms - 1, node->now_ms + pause_ms) + 1;
         light->planned = node->delivery;
@@ -79,14 +80,17 @@ bool light_is_under_way(const struct gossip_node *node, const struct peer *peer)
            node->now_ms - node->light.pushed_ms < node->options.period_ms + peer_patience(peer);
 }
 
-/* Whether an event of this author was delivered after the delivery with this number. */
-static bool has_written_since(const struct gossip_node *node, uint32_t author, uint64_t delivery)
+/* How many of an author's newest events may still be on their way to peer: those that have come
+ * since the last check, but only a few. */
+static uint64_t count_under_way(const struct gossip_node *node, const struct peer *peer,
+                                uint32_t author)
 {
-    for (uint64_t i = node->delivery; i > delivery && node->delivery - i < RECENT_DELIVERIES; i--) {
-        if (node->deliveries.recent[i % RECENT_DELIVERIES] == author)
-            return true;
-    }
-    return false;
+    uint64_t count = 0;
+
+    for (uint64_t i = node->delivery;
+         i > node->light.checked && node->delivery - i < RECENT_DELIVERIES; i--)
+        count += node->deliveries.recent[i % RECENT_DELIVERIES] == author;
+    return least(count, 1 + peer->rtt_ms / UNDER_WAY_MS);
 }
 
 bool light_note_receipt(struct gossip_node *node, struct peer *peer)
@@ -98,7 +102,10 @@ bool light_note_receipt(struct gossip_node *node, struct peer *peer)
     peer->light_check_ms = peer->check_ms = 0;
     for (size_t rest = clock->count, i = node->have.count;
          uncovered_next(clock, &node->have, &rest, &i);) {
-        if (!has_written_since(node, node->have.authors[i], node->light.checked)) {
+        uint32_t author = node->have.authors[i];
+
+        if (gossip_vclock_get(clock, author) + count_under_way(node, peer, author) <
+            gossip_vclock_get(&node->have, author)) {
             peer_want_exchange(&node->peers, peer);
             break;
         }

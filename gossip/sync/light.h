@@ -22,7 +22,8 @@
  *      a peer. An experiment that switches a mechanism off gets none.
  *   2. An ack only stops the repeats to its sender. It never counts as a receipt.
  *   3. Whatever goes wrong wakes the node, so exchanges still guarantee the delivery.
- *   4. If the node that would check our watcher is the source of a push, we check the watcher too.
+ *   4. The forwarder cannot be trusted to check its own neighbour. So the writer makes that peer
+ *      its monitor if it can, and the next one in the ring checks it too.
  *
  * light_check() asserts the states.
  */

@@ -102,11 +102,6 @@ static void forget_delays(struct gossip_node *node, struct peer *peer)
 /* A peer that answers after some misses shows that the network loses datagrams, so we raise the
  * doubt and allow more misses. Dead or cut-off peers never answer, and so do not slow down
  * detection. */
-void liveness_note_check(struct gossip_node *node)
-{
-    node->peers.hearing.doubt -= node->peers.hearing.doubt > 0;
-}
-
 void liveness_note_answer(struct gossip_node *node, struct peer *peer)
 {
     struct hearing *hearing = &node->peers.hearing;
@@ -119,6 +114,11 @@ void liveness_note_answer(struct gossip_node *node, struct peer *peer)
         hearing->doubt,
         DOUBT_OF_MISS * least(2 * (uint64_t)peer->presence.unanswered, EXTRA_MISSES_MAX));
     peer_forget_unanswered(peer);
+}
+
+void liveness_note_check(struct gossip_node *node)
+{
+    node->peers.hearing.doubt -= node->peers.hearing.doubt > 0;
 }
 
 static void note_lapse(struct gossip_node *node, const struct peer *peer)
@@ -163,7 +163,7 @@ uint64_t liveness_deadline(const struct gossip_node *node)
     const struct peer *gateway = presence_gateway(node);
     uint64_t due_ms;
 
-    if (gateway == NULL || !peer_is_far(gateway))
+    if (gateway == NULL || !peer_is_far(gateway) || node->lasting.without != 0)
         return UINT64_MAX;
     due_ms =
         gateway->sent_ms + most(node->peers.hearing.open_ms, KEEP_LEAST_MS + KEEP_LEAST_MS / 8);

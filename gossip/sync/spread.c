@@ -393,7 +393,7 @@ static int push_own(struct gossip_node *node, bool may_wait)
         return GOSSIP_OK;
     }
     is_light = may_wait && (is_forwarded ? node->forwarding.is_light
-                                         : light_suits(node, gathered->bytes) &&
+                                         : forward_may_be_light(node, gathered->bytes) &&
                                                !uplink_is_narrow(node) && may_skip_relays(node));
     gathered->first = 0;
     gathered->bytes = 0;
@@ -481,6 +481,19 @@ static int push_gathered(struct gossip_node *node)
     return push_own(node, true);
 }
 
+/* An author's events have come by another way. It may wait for our receipt, but its requests do not
+ * pass our NAT until we have sent something to it. */
+static void open_path_to_writer(struct gossip_node *node, const struct author *author)
+{
+    uint32_t number =
+        node->pace.is_remote ? peers_find_key(&node->peers, author->stored.key) : NO_PEER;
+    struct peer *writer = number == NO_PEER ? NULL : node->peers.items[number];
+
+    if (writer != NULL && peer_is_there(writer) && writer->exchange == EXCHANGE_NONE &&
+        node->now_ms - writer->sent_ms > KEEP_LEAST_MS && presence_may_be_closed(node, writer))
+        peer_want_exchange(&node->peers, writer);
+}
+
 /* Passes on the events of another author that this batch has delivered. */
 static int pass_on(struct gossip_node *node, uint32_t number)
 {
@@ -496,6 +509,8 @@ static int pass_on(struct gossip_node *node, uint32_t number)
             return push_light(node, number, author->saved + 1, is_asked ? TO_ALL : TO_THE_APART);
         node_wake(node);
     }
+    if (!author->came_light)
+        open_path_to_writer(node, author);
     if (node->pulls.pulled_ms == node->now_ms &&
         light_suits(node, bytes_in_batch(&node->batch, author)))
         light_note_missed(node, author->source);

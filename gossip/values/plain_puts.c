@@ -110,12 +110,14 @@ static int note(void *context, const struct gossip_record *record)
 
     if (event->delivery > look->until)
         return 1;
+    /* A damaged event gets no mark. Whoever needs it reads it, and reports that. */
+    if (event->is_damaged || event->author >= look->node->authors.count)
+        return 0;
     look->delivery = event->delivery;
     look->bytes += event->body_size;
     marks = cover(look->node, look->puts, event->author);
     place = marks == NULL ? 0 : event->seq - marks->floor - 1;
-    /* A damaged event gets no mark. Whoever needs it reads it, and reports that. */
-    if (marks != NULL && place / MARKS_PER_BYTE < marks->size && !event->is_damaged &&
+    if (marks != NULL && place / MARKS_PER_BYTE < marks->size &&
         frame_read(event->body, event->body_size, &frame)) {
         beside_field_find(&frame, &beside);
         is_plain = beside.count == 0 && payload_find(&frame, &payload, &size);
@@ -133,8 +135,7 @@ int plain_puts_has(struct gossip_node *node, struct plain_puts **puts, struct go
     if (*puts == NULL && (*puts = calloc(1, sizeof(**puts))) == NULL)
         return GOSSIP_ERR_NOMEM;
     look.puts = *puts;
-    /* What a cut leaves of a key has rules of its own (siblings.h). */
-    if (node->authors.items[dot.author]->stored.cut != 0 || cover(node, *puts, dot.author) == NULL)
+    if (cover(node, *puts, dot.author) == NULL)
         return 0;
     if (mark_of(*puts, dot) == MARK_UNKNOWN)
         result = events_read(&node->contexts, dot.author, dot.seq, dot.seq, note, &look);

@@ -62,7 +62,8 @@ class Engine(Driver):
     @property
     def deadline(self) -> float:
         """When to settle at the latest."""
-        return min((end for *_, end in [*self._waits, *self._conditions.values()]), default=math.inf)
+        ends = [wait[-1] for wait in self._waits] + [condition[-1] for condition in self._conditions.values()]
+        return min(ends, default=math.inf)
 
     def settle(self) -> None:
         """Hands out what the last run of the node has brought."""
@@ -80,7 +81,7 @@ class Engine(Driver):
 
     def give_up(self, error: Exception) -> None:
         super().give_up(error)
-        for reply, *_ in [*self._tickets.values(), *self._unsent]:
+        for reply in [sent[0] for sent in self._tickets.values()] + [unsent[0] for unsent in self._unsent]:
             reply.fail(error)
         for waiter, _, _ in self._waits:
             waiter.fail(error)

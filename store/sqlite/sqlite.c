@@ -120,6 +120,9 @@ static int begin_writing(struct sqlite_store *store)
         return store->database.failure;
     if (store->names.state == STORE_FILES_STRANDED)
         return GOSSIP_ERR_FULL;
+    error = sqlite_database_restore_sync(&store->database);
+    if (error < 0)
+        return error;
     store->is_used = true;
     error = sqlite_file_renew(&store->database);
     if (error != GOSSIP_ERR_FULL || !store->database.is_migrating ||

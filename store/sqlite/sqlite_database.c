@@ -368,9 +368,22 @@ bool sqlite_database_defer_sync(struct sqlite_database *database)
 {
     sqlite3_file *log = database->waiter == NULL ? NULL : log_of(database);
 
-    return log != NULL &&
-           (log->pMethods->xDeviceCharacteristics(log) & SQLITE_IOCAP_POWERSAFE_OVERWRITE) != 0 &&
-           sqlite3_exec(database->db, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL) == SQLITE_OK;
+    if (log == NULL ||
+        (log->pMethods->xDeviceCharacteristics(log) & SQLITE_IOCAP_POWERSAFE_OVERWRITE) == 0)
+        return false;
+    /* The setting may take effect although the statement fails. If it does not, we sync twice. */
+    database->is_sync_off = true;
+    (void)sqlite3_exec(database->db, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
+    return true;
+}
+
+int sqlite_database_restore_sync(struct sqlite_database *database)
+{
+    if (database->is_sync_off &&
+        sqlite3_exec(database->db, "PRAGMA synchronous = FULL", NULL, NULL, NULL) != SQLITE_OK)
+        return GOSSIP_ERR_NOMEM;
+    database->is_sync_off = false;
+    return GOSSIP_OK;
 }
 
 static int sync_log(void *log)
@@ -383,11 +396,10 @@ int sqlite_database_catch_up_sync(struct sqlite_database *database, int error)
     int code = error < 0 ? SQLITE_OK
                          : database->waiter(database->waiter_context, sync_log, log_of(database));
 
-    /* Every other commit, as of a migration or of shrinking, relies on this setting. */
-    if (code == SQLITE_OK && database->failure == GOSSIP_OK)
-        code = sqlite3_exec(database->db, "PRAGMA synchronous = FULL", NULL, NULL, NULL);
-    if (code == SQLITE_OK)
+    if (code == SQLITE_OK) {
+        (void)sqlite_database_restore_sync(database); /* Else the next write begins with it. */
         return error;
+    }
     sqlite_database_failed(database, PHASE_COMMITTING, code);
     return database->failure = GOSSIP_ERR_IO;
 }

@@ -43,6 +43,7 @@ struct sqlite_database {
     uint64_t old_version;      /* Of the tables before. */
     sqlite_waiter *waiter;     /* NULL: SQLite syncs each commit itself. */
     void *waiter_context;
+    bool is_sync_off; /* SQLite may be set not to sync a commit. */
     struct explanation explanation;
 };
 
@@ -68,6 +69,9 @@ int sqlite_database_count_log(struct sqlite_database *database);
  * made, and returns the final result. IO: the outcome is unknown. */
 bool sqlite_database_defer_sync(struct sqlite_database *database);
 int sqlite_database_catch_up_sync(struct sqlite_database *database, int error);
+
+/* Call this before any write. Makes sure that SQLite syncs commits itself again. NOMEM. */
+int sqlite_database_restore_sync(struct sqlite_database *database);
 
 /* Copies the log into the database now, so that the next save uses the log's room again. FULL,
  * DAMAGED, IO, NOMEM. */

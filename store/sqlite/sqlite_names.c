@@ -167,7 +167,7 @@ static bool find_path(const struct sqlite_names *names, char ret_path[PATH_MAX])
     snprintf(descriptor, sizeof(descriptor), "/proc/self/fd/%d", names->home.directory);
     snprintf(ret_path, PATH_MAX, "%s", names->given);
     for (int tries = 0; tries < 2 && size >= 0; tries++) {
-        strcpy(ret_path + size, "/");
+        memcpy(ret_path + size, "/", 2);
         if (file_number_read(AT_FDCWD, ret_path, &found) && file_number_is(found, names->home.file))
             return snprintf(ret_path + size, PATH_MAX - (size_t)size, "/%s",
                             last_part(names->given)) < PATH_MAX - size;

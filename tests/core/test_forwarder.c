@@ -51,12 +51,23 @@ GUARD(new_leases_push_no_event_twice)
     assert_false(takes_request());
 }
 
+GUARD(train_ends_no_lease)
+{
+    static const uint8_t name[GOSSIP_ID_SIZE] = {1};
+
+    halt(3);
+    ask(FORWARD_PASS, n2);
+    OK(forwarder_answer(n1, peer_of(n1, n2), (struct forward_message){FORWARD_OFFER, name}));
+    assert_true(is_leased(n2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(lease_ends_by_itself_and_at_another_question),
         GUARD_TEST(peer_can_ask_only_for_its_own_events),
         GUARD_TEST(new_leases_push_no_event_twice),
+        GUARD_TEST(train_ends_no_lease),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

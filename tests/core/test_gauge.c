@@ -20,7 +20,8 @@ static void answer_train(uint64_t gap_ms)
     for (unsigned i = 0; i < 3 * GAUGE_SECTIONS; i++) {
         name[8] = (uint8_t)(i / 3);
         pass(n1, i == 3 ? gap_ms : 0);
-        OK(gauge_note_answer(n1, (struct forward_message){.author = name}));
+        OK(gauge_note_answer(n1, i / 3 == GAUGE_BALLAST ? NULL : n1->gauge.timer,
+                             (struct forward_message){.author = name}));
     }
 }
 
@@ -32,6 +33,7 @@ GUARD(limit_is_measured_twice_and_the_greater_rate_counts)
     answer_train(100);
     assert_in_range(uplink_rate(n1), 30000, 36000);
     assert_int_equal(send_train(), 9);
+    assert_ptr_not_equal(n1->gauge.timer, n1->gauge.first_timer);
     answer_train(1000);
     assert_in_range(uplink_rate(n1), 30000, 36000);
     assert_int_equal(gauge_deadline(n1), UINT64_MAX);
@@ -62,12 +64,26 @@ GUARD(near_and_old_peers_get_no_train)
     assert_int_equal(gauge_deadline(n1), UINT64_MAX);
 }
 
+GUARD(peer_with_ballast_cannot_time_the_train)
+{
+    uint8_t name[GOSSIP_ID_SIZE] = {[8] = GAUGE_HEAD};
+
+    halt_far();
+    gauge_review(n1, peer_of(n1, n2));
+    send_train();
+    put_fixed(name, n1->gauge.name, 8);
+    OK(gauge_note_answer(n1, peer_of(n1, n1->gauge.timer == peer_of(n1, n2) ? n3 : n2),
+                         (struct forward_message){.author = name}));
+    assert_int_equal(n1->gauge.answers[GAUGE_HEAD].count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(limit_is_measured_twice_and_the_greater_rate_counts),
         GUARD_TEST(idle_node_sends_no_second_train),
         GUARD_TEST(near_and_old_peers_get_no_train),
+        GUARD_TEST(peer_with_ballast_cannot_time_the_train),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* When pushes are light, and what follows from their acks. Each case tests one rule, in a halted
  * world (halted.h). */
+#include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/receipts.h"
 #include "tests/core/halted_far.h"
@@ -67,6 +68,49 @@ GUARD(checks_end_when_nothing_is_new)
     assert_in_range(checks, 2, 6);
 }
 
+GUARD(each_push_plans_a_check_also_with_a_long_period)
+{
+    halt_far();
+    n1->options.period_ms = 10 * STORY_SECOND_MS;
+    for (int i = 0; i < 3; i++) {
+        light_note_push(n1, NULL, NULL);
+        assert_int_not_equal(light_deadline(n1), UINT64_MAX);
+        n1->delivery++;
+        pass(n1, light_deadline(n1) - n1->now_ms);
+        light_take_check(n1);
+    }
+}
+
+GUARD(peer_may_lack_only_the_newest_event_of_a_steady_writer)
+{
+    for (int lacked = 0; is_case(lacked, 3); lacked++) {
+        struct peer *peer;
+
+        halt_far();
+        n1->light.checked = n1->delivery;
+        for (int i = 0; i < lacked; i++)
+            put(n1, NULL);
+        peer = peer_of(n1, n2);
+        peer->exchange = EXCHANGE_NONE;
+        peer->check_ms = peer->light_check_ms = n1->now_ms + 1;
+        assert_true(light_note_receipt(n1, peer));
+        assert_int_equal(peer_wants_exchange(peer), lacked > 1);
+    }
+}
+
+GUARD(event_wakes_a_node_whose_metrics_are_read)
+{
+    for (int is_read = 0; is_case(is_read, 2); is_read++) {
+        halt_far();
+        n1->lasting.start.wants_receipts = false;
+        pass(n1, 1);
+        if (is_read)
+            pace_note_observer(n1);
+        pace_note_event(n1, true);
+        assert_int_equal(n1->pace.woken_ms == n1->now_ms, is_read);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -74,6 +118,9 @@ int main(void)
         GUARD_TEST(ack_stops_the_repeats_and_is_no_receipt),
         GUARD_TEST(exchange_follows_the_second_repeat),
         GUARD_TEST(checks_end_when_nothing_is_new),
+        GUARD_TEST(each_push_plans_a_check_also_with_a_long_period),
+        GUARD_TEST(peer_may_lack_only_the_newest_event_of_a_steady_writer),
+        GUARD_TEST(event_wakes_a_node_whose_metrics_are_read),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

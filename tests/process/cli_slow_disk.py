@@ -11,6 +11,7 @@ import contextlib
 import http.client
 import os
 import shutil
+import sqlite3
 import subprocess
 import sys
 import threading
@@ -113,6 +114,14 @@ class SlowDiskTest(Fixture):
         self.assertEqual(self.do("get", "k"), b"1")
         self.assertEqual(self.node.end()[0], OK)
 
+    def test_requests_outlast_a_sync_that_is_longer_than_their_idle_time(self):
+        late = self.connect()
+        with self.held_put("delay_enter=33s:when=1") as (answer, _):
+            late.request("PUT", "/v1/value?key=late", b"v")
+            wait_until(lambda: ask(self.connection, "GET", "/v1/value?key=k")[1] == b"1", "the sync ends")
+            self.check(answer.result(), OK)
+        self.assertEqual(late.getresponse().status, 200)
+
     def test_failed_sync_ends_the_node_and_never_shows(self):
         shown = set()
         with self.held_put("error=EIO:delay_enter=2s") as (answer, _):
@@ -176,6 +185,17 @@ class UpkeepTest(Fixture):
         before = self.read_bytes()
         self.assertEqual(len(self.do("keys", "k/").splitlines()), 39999)
         self.assertLess(self.read_bytes() - before, 5 * os.stat(os.path.join(self.n1, "store.db")).st_size)
+
+    def test_damaged_neighbour_does_not_hinder_keys(self):
+        self.node.end()
+        self.node = self.start(self.n1)
+        self.do("put", "k", "1")
+        self.load(20000, 1)  # So many that the index is saved.
+        self.node.end()
+        with contextlib.closing(sqlite3.connect(os.path.join(self.n1, "store.db"))) as store, store:
+            store.execute("UPDATE events SET author = author | 64 WHERE delivery = 1")
+        self.start(self.n1)
+        self.assertEqual(len(self.do("keys").splitlines()), 20001)
 
     def test_backup_is_synced_in_parts(self):
         self.load(800, 30000)

@@ -15,6 +15,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/base/splitmix.h"
+#include "store/sqlite/sqlite.h"
 #include "store/virtual/virtual_disk.h"
 #include "tests/store/crash_share.h"
 
@@ -542,10 +543,43 @@ static void test_three_in_a_row(void **state)
     virtual_disk_destroy(disk);
 }
 
+static int sync_at_once(void *context, int (*sync)(void *file), void *file)
+{
+    (void)context;
+    return sync(file);
+}
+
+/* A store with a waiter switches SQLite's own sync off for each save, which needs memory too. */
+static void test_save_with_a_waiter_is_synced(void **state)
+{
+    static const struct gossip_record record = {.kind = GOSSIP_RECORD_META,
+                                                .as.meta = {.name = "hlc", .number = 1}};
+    uint64_t failures = 1;
+
+    (void)state;
+    for (uint64_t at = 1; failures > 0; at++) {
+        struct virtual_disk *disk = virtual_disk_create(at);
+        struct gossip_store *store;
+        int error;
+
+        assert_int_equal(virtual_disk_open_store(disk, "s", GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+                         GOSSIP_OK);
+        sqlite_store_set_waiter(store, sync_at_once, NULL);
+        arm(at, false);
+        error = store->ops->save(store, &record, 1);
+        failures = memory.failures;
+        disarm();
+        assert_true(error < 0 || !virtual_disk_is_unsynced(disk, "s-wal"));
+        store->ops->close(store);
+        virtual_disk_destroy(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_allocation),
+        cmocka_unit_test(test_save_with_a_waiter_is_synced),
         cmocka_unit_test(test_backup),
         cmocka_unit_test(test_merge),
         cmocka_unit_test(test_three_in_a_row),

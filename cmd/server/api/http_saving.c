@@ -10,10 +10,15 @@ bool saving_puts_off(struct exchange *exchange, const char *method, const char *
 {
     struct http *http = exchange->http;
 
-    /* The common ancestor of base=1 is sought among all events, also the unsaved ones. */
-    if (!http->is_saving || (strcmp(method, "GET") == 0 && strcmp(path, "/v1/value") == 0 &&
-                             !connection_has_argument(exchange->connection, "base")))
+    if (!http->is_saving)
         return false;
+    /* The common ancestor of base=1 is sought among all events, also the unsaved ones. */
+    if (!exchange->waits &&
+        (exchange->answered || (strcmp(method, "GET") == 0 && strcmp(path, "/v1/value") == 0 &&
+                                !connection_has_argument(exchange->connection, "base"))))
+        return false;
+    exchange->is_untimed = true;
+    connection_set_idle_seconds(exchange->connection, 0);
     http->resumed = true; /* libmicrohttpd asks again in each run. */
     return true;
 }

@@ -32,8 +32,9 @@ struct exchange {
     struct accept accept;
     bool plain;
     bool is_head;
-    bool answered; /* response is ready or pending. */
-    bool streamed; /* The answer is a stream: the idle timeout is off. */
+    bool answered;   /* response is ready or pending. */
+    bool streamed;   /* The answer is a stream: the idle timeout is off. */
+    bool is_untimed; /* It is off because the request has waited for a sync. */
     struct api_response response;
 
     /* For http_body.c. */
@@ -136,7 +137,7 @@ void body_release(struct exchange *exchange);
 
 /* ---- http_saving.c: gets while the node waits for the disk. ---- */
 
-/* Whether this request must wait until the save has ended. */
+/* Whether this request must wait until the save has ended. It is not idle for that time. */
 bool saving_puts_off(struct exchange *exchange, const char *method, const char *path);
 
 /* ---- http_stream.c: answers that are sent in parts. ---- */

@@ -61,6 +61,7 @@ struct joins {
     struct join advertised; /* is_name: the node waits for the address of its own name. */
     struct surroundings *around;
     struct way_finder *ways; /* NULL: the node was not invited. */
+    uint64_t start_ms;       /* The start waits for names until then. */
     uint64_t ways_ms;
     uint64_t moved_ms;
     bool has_moved;
@@ -391,10 +392,8 @@ static bool is_asking(const struct joins *joins)
 
 static void await_answers(struct joins *joins)
 {
-    uint64_t end_ms = now(joins) + START_WAIT_MS;
-
-    while (is_asking(joins) && now(joins) < end_ms) {
-        joins->around->wait(joins->around, timeout_of(joins->around->time, end_ms));
+    while (is_asking(joins) && now(joins) < joins->start_ms) {
+        joins->around->wait(joins->around, timeout_of(joins->around->time, joins->start_ms));
         take_answers(joins, NULL);
     }
 }
@@ -472,6 +471,7 @@ int joins_open(const char *const *texts, size_t count, struct surroundings *arou
         joins_close(joins);
         return error;
     }
+    joins->start_ms = now(joins) + START_WAIT_MS;
     look_up_due(joins);
     await_answers(joins);
     gather(joins);

@@ -26,7 +26,8 @@ void joins_close(struct joins *joins); /* NULL is allowed. */
 int joins_add_ways(struct joins *joins, const struct inviter_file *file);
 
 /* Also looks up the name of --advertise, which is lent like around, until it has an address. Waits
- * up to two seconds. Returns that address; or one with port 0, and joins_run() sets it later. */
+ * for the rest of the two seconds of joins_open(). Returns that address; or one with port 0, and
+ * joins_run() sets it later. */
 const struct gossip_address *joins_advertise(struct joins *joins, const char *name);
 
 /* This node has started a cluster of its own. That changes the advice if nobody answers. */
