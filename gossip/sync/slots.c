@@ -80,6 +80,10 @@ static bool precedes(const struct gossip_node *node, const struct peer *other,
 {
     if (other == node_forwarder(node))
         return true;
+    /* Neither its rank nor its slot helps a peer that has shown that it takes far less. */
+    if (!is_starting(node, other) &&
+        4 * uplink_share(node, other->flow) < uplink_share(node, peer->flow))
+        return false;
     return peer->flow->slot == SLOT_HELD ? fitness_outranks(node, other, peer)
                                          : !fitness_outranks(node, peer, other);
 }

@@ -20,6 +20,11 @@ class ShopsTest(labs.LabTest):
             with self.subTest(seed=seed):
                 self.lab("run", "shops", "--seed", str(seed), *(["--set", "season=" + SEASON] if SEASON else []))
 
+    def test_write_is_confirmed_through_nats_that_have_closed(self):
+        self.write('nodes 10\naccess n2..n10 lte\nnat n2..n10\nat 60s publish * "hi"\n'
+                   'at 10m put n3 "k" "v" received-by 5\nexpect refused n3 0\n')
+        self.lab("run", "x.lab", "--seeds", "1..5")
+
     @unittest.skipIf(SEASON, "it takes minutes")
     def test_real_days(self):
         labs.PATIENCE = 3600
