@@ -69,7 +69,8 @@ struct flow {
     /* Whether the answer has a slot on a narrow line, and since when: slots.h. */
     enum { SLOT_UNASKED, SLOT_HELD, SLOT_RESERVED, SLOT_NEEDLESS } slot;
     uint64_t slot_ms;
-    bool is_overdue; /* It has got its slot by waiting, so no better peer takes that away. */
+    uint64_t first_slot_ms; /* When it got the first of its recent slots. */
+    bool is_overdue;        /* It has got its slot by waiting, so no better peer takes that away. */
     struct slot_wait {
         uint8_t author[GOSSIP_ID_SIZE];
         uint64_t first;  /* The event for which we turned the peer away; 0: none. */

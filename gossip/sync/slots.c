@@ -74,6 +74,13 @@ static uint64_t load_of(const struct gossip_node *node, const struct peer *peer)
     return least(weight_of(node, peer), uplink_share(node, peer->flow) / 2 * 3);
 }
 
+/* Whether peer has had the time to show what it takes. To ask again wins it no new time. */
+static bool is_tried(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->flow->slot != SLOT_UNASKED &&
+           node->now_ms - peer->flow->first_slot_ms >= START_MS + peer_patience(peer);
+}
+
 /* Whether other comes before peer. Among equals, the one with a slot does. */
 static bool precedes(const struct gossip_node *node, const struct peer *other,
                      const struct peer *peer)
@@ -81,7 +88,7 @@ static bool precedes(const struct gossip_node *node, const struct peer *other,
     if (other == node_forwarder(node))
         return true;
     /* Neither its rank nor its slot helps a peer that has shown that it takes far less. */
-    if (!is_starting(node, other) &&
+    if (is_tried(node, other) &&
         4 * uplink_share(node, other->flow) < uplink_share(node, peer->flow))
         return false;
     return peer->flow->slot == SLOT_HELD ? fitness_outranks(node, other, peer)
@@ -180,6 +187,8 @@ static bool grant(struct gossip_node *node, struct flow *flow)
     if (node->slots.newest != flow->peer)
         node->slots.takeover_ms = 0;
     node->slots.newest = flow->peer;
+    if (flow->first_slot_ms == 0 || node->now_ms - flow->slot_ms > 2 * IDLE_MS)
+        flow->first_slot_ms = node->now_ms;
     flow->slot = SLOT_HELD;
     flow->slot_ms = node->now_ms;
     flow->wait.first = 0;
