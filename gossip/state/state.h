@@ -208,7 +208,6 @@ struct uplink {
     uint64_t needed_ms;            /* When direct pushes last would not have fitted; 0: never. */
     uint64_t trial_ms;             /* When a narrow node tries direct pushes again. */
     unsigned trials;               /* Such trials that have failed in a row. */
-    uint64_t carried_rate;         /* What one flow has got through a line that was never full. */
     uint64_t patience_ms;          /* See uplink_patience_ms(); 0: it was never measured. */
     uint64_t routine_ms[ROUTINES]; /* When a full line has room for each again. */
     uint64_t gauged_rate;          /* What sync/gauge.h has found; 0: nothing. */
@@ -287,7 +286,6 @@ struct forwarding {
         uint64_t reached; /* The forwarder has said that it has the events up to here. */
         uint64_t due;     /* Its next answer must name at least this one. */
         uint64_t checked; /* The same for the monitor. */
-        uint64_t rate;    /* Bytes a second that the forwarder took when it last lagged. */
         bool awaits_forwarder;
         bool awaits_monitor;
         unsigned forwarder_strikes; /* Bad or missing answers in a row. */

@@ -17,8 +17,7 @@
 enum {
     TICK_MS = 1000,
     STRIKES_MAX = 2,
-    /* While the line drains, or if it is very narrow, the writer has this many times the patience.
-     */
+    /* On a very narrow line, the writer has this many times the patience. */
     SLOW_FACTOR = 4,
     SOUGHT_MS = 15000,
     RETRY_MS = 200, /* Without a monitor, we choose again after this pause. */
@@ -116,12 +115,12 @@ static void hand_on(struct gossip_node *node)
 
 static unsigned patience_factor(const struct gossip_node *node)
 {
-    return uplink_is_draining(node) || uplink_is_very_narrow(node) ? SLOW_FACTOR : 1;
+    return uplink_is_very_narrow(node) ? SLOW_FACTOR : 1;
 }
 
 static uint64_t failures_allowed(const struct gossip_node *node)
 {
-    return (uint64_t)FAILURES_MAX * (uplink_is_very_narrow(node) ? SLOW_FACTOR : 1);
+    return (uint64_t)FAILURES_MAX * patience_factor(node);
 }
 
 /* A writer with GOSSIP_SINGLE_COPY always uses a forwarder, and each new one fetches the run from
@@ -260,21 +259,19 @@ uint64_t forward_stop(struct gossip_node *node)
 /* ---- Watching. ---- */
 
 /* Whether the forwarder lags only because our line cannot carry the events faster. */
-static bool is_excused(struct gossip_node *node)
+static bool is_excused(const struct gossip_node *node)
 {
-    struct forwarding *forwarding = &node->forwarding;
+    const struct forwarding *forwarding = &node->forwarding;
     const struct forward_debt *owed = &forwarding->owed;
     const struct flow *flow = forwarding->forwarder->flow;
-    uint64_t line_rate = uplink_limit(node);
     uint64_t bytes;
     uint64_t rate;
 
-    if (flow == NULL || (flow->open == 0 && flow->pushes == 0))
+    if (!uplink_is_narrow(node) || flow == NULL || (flow->open == 0 && flow->pushes == 0))
         return false;
     bytes = flow->acked - owed->acked;
     rate = bytes * 1000 / (node->now_ms - owed->since_ms + 1);
-    forwarding->watch.rate = rate;
-    return line_rate != 0 && 2 * rate >= line_rate && bytes < 2 * owed->bytes + WINDOW_FIRST;
+    return 2 * rate >= uplink_capacity(node) && bytes < 2 * owed->bytes + WINDOW_FIRST;
 }
 
 static void hear_forwarder(struct gossip_node *node, uint64_t have)
@@ -339,7 +336,6 @@ static void judge(struct gossip_node *node)
     if (watch->forwarder_strikes < strikes_max && watch->monitor_strikes < strikes_max &&
         forwarding->monitor != NULL && candidates_may_forward(node, forwarding->forwarder))
         return;
-    uplink_note_carried(node, watch->rate);
     replace(node);
 }
 

@@ -19,7 +19,7 @@
  *      pushes it begins an exchange with each peer that may lack them; light.h checks light ones.
  *   2. Two bad answers in a row, or none, replace the forwarder. Light events then go directly.
  *   3. A forwarder that lags is excused while it takes bytes as fast as our line carries them, and
- *      has not yet taken enough. A line that drains, or is very slow, gives it more time.
+ *      has not yet taken enough. A very slow line gives it more time.
  *   4. While a writer on a dear line is watching, it does not serve its events to the nodes that
  *      the forwarder hears, since the line would carry them again. It does if two forwarders in a
  *      row have failed, or if a peer keeps asking for an event that the monitor has long had.

@@ -53,12 +53,6 @@ static bool is_starting(const struct gossip_node *node, const struct peer *peer)
             node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
 }
 
-/* Whether a peer with a slot makes use of the line, or may be about to. */
-static bool uses_slot(const struct gossip_node *node, const struct peer *peer)
-{
-    return uplink_was_busy(node, least(peer->near_ms, START_MS)) || is_starting(node, peer);
-}
-
 /* How much of the line peer can pass on to others. */
 static uint64_t weight_of(const struct gossip_node *node, const struct peer *peer)
 {
@@ -125,8 +119,7 @@ static bool has_room(const struct gossip_node *node, const struct peer *peer, ui
         *ret_bytes += bytes;
         if (!precedes(node, other, peer))
             continue;
-        /* Few acks can also mean that the line loses most of what we send. */
-        windows += least(bytes, uses_slot(node, other) ? WINDOW_LEAST : WINDOW_LEAST / 2);
+        windows += least(bytes, WINDOW_LEAST);
         if (!presence_are_apart(other, peer))
             load += load_of(node, other);
     }

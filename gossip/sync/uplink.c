@@ -36,10 +36,7 @@ enum {
     GATHER_LEAST_MS = 20,
     GATHER_MOST_MS = 500,
     GATHER_UNKNOWN_MS = 50,
-    /* What was sent to all peers fills a line for long after it is found narrow, and a line below
-     * 256 kbit/s is soon full again. */
-    DRAIN_MS = 20000,
-    SLOW_RATE = 32000,
+    SLOW_RATE = 32000, /* A line below 256 kbit/s is soon full again. */
     /* Below 400 kbit/s, meetings alone can fill a line. Until it is gauged, we assume that it
      * carries so many bytes in a round trip. */
     CONTROL_RATE = 50000,
@@ -315,11 +312,6 @@ void uplink_note_full(struct gossip_node *node)
     node->uplink.needed_ms = node->now_ms;
 }
 
-bool uplink_was_busy(const struct gossip_node *node, uint64_t rtt_ms)
-{
-    return node->now_ms - node->uplink.busy_ms < SECOND_MS + 2 * rtt_ms;
-}
-
 bool uplink_is_narrow(const struct gossip_node *node)
 {
     return node->uplink.is_narrow;
@@ -328,11 +320,6 @@ bool uplink_is_narrow(const struct gossip_node *node)
 bool uplink_is_very_narrow(const struct gossip_node *node)
 {
     return node->uplink.is_narrow && node->uplink.capacity < SLOW_RATE;
-}
-
-bool uplink_is_draining(const struct gossip_node *node)
-{
-    return node->uplink.is_narrow && uplink_narrow_ms(node) < DRAIN_MS;
 }
 
 uint64_t uplink_narrow_ms(const struct gossip_node *node)
@@ -355,16 +342,6 @@ uint64_t uplink_capacity(const struct gossip_node *node)
     const struct uplink *uplink = &node->uplink;
 
     return most(uplink->capacity, is_limited(uplink) ? uplink->gauged_rate / 4 * 3 : 0);
-}
-
-void uplink_note_carried(struct gossip_node *node, uint64_t rate)
-{
-    node->uplink.carried_rate = rate;
-}
-
-uint64_t uplink_limit(const struct gossip_node *node)
-{
-    return node->uplink.is_narrow ? node->uplink.capacity : node->uplink.carried_rate;
 }
 
 uint64_t uplink_copies(const struct gossip_node *node)
@@ -392,14 +369,10 @@ uint64_t uplink_gather_ms(const struct gossip_node *node)
     return least(most(ms, GATHER_LEAST_MS), GATHER_MOST_MS);
 }
 
-/* With GOSSIP_SINGLE_COPY only one flow is in use, so the line is never found narrow. */
 static bool lacks_room(const struct gossip_node *node)
 {
-    uint64_t since_ms = node->now_ms - least(node->now_ms, 2 * (uint64_t)ROUTINE_PAUSE_MOST_MS);
-    const struct peer *forwarder = node_forwarder(node);
-
-    return (node->uplink.is_narrow && node->uplink.needed_ms > since_ms) ||
-           (forwarder != NULL && is_congested(node, forwarder, since_ms));
+    return node->uplink.is_narrow &&
+           node->now_ms - node->uplink.needed_ms < 2 * (uint64_t)ROUTINE_PAUSE_MOST_MS;
 }
 
 bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes)

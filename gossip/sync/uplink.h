@@ -67,9 +67,6 @@ void uplink_note_copies(struct gossip_node *node, size_t copies);
 /* The narrow line has had no room for a peer, so it stays narrow for a while. */
 void uplink_note_full(struct gossip_node *node);
 
-/* Whether the peers have acked half of the capacity within about two such round trips. */
-bool uplink_was_busy(const struct gossip_node *node, uint64_t rtt_ms);
-
 /* How many copies of the new events fill half of a narrow line; UINT64_MAX on a wide one. */
 uint64_t uplink_copies(const struct gossip_node *node);
 
@@ -86,11 +83,9 @@ uint64_t uplink_gather_ms(const struct gossip_node *node);
  * Each peer causes such bytes in each period, so they alone could fill a narrow line. */
 bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_t bytes);
 
-/* Whether the line is narrow; whether it is so and carries less than 256 kbit/s; and whether its
- * queue may still hold what was sent before it was found so. */
+/* Whether the line is narrow; and whether it is so and carries less than 256 kbit/s. */
 bool uplink_is_narrow(const struct gossip_node *node);
 bool uplink_is_very_narrow(const struct gossip_node *node);
-bool uplink_is_draining(const struct gossip_node *node);
 
 /* For how long a narrow line has been so, and for how long of that it has not been busy. */
 uint64_t uplink_narrow_ms(const struct gossip_node *node);
@@ -101,11 +96,6 @@ bool uplink_has_events(const struct gossip_node *node);
 
 /* The most bytes that the line has lately carried in a second. */
 uint64_t uplink_capacity(const struct gossip_node *node);
-
-/* What the line is known to carry at most, in bytes a second; 0: unknown. If it was never full,
- * only a single flow that lagged can show that: the first call notes its rate. */
-void uplink_note_carried(struct gossip_node *node, uint64_t rate);
-uint64_t uplink_limit(const struct gossip_node *node);
 
 /* If even the nearest peer answers slowly, the delay is on our own line, and no other peer would be
  * quicker. The first call looks at that. The second says how long it is worth waiting for one peer,
