@@ -29,7 +29,7 @@ enum {
     WHOLE = 1024,
     CHANCE_MOST = WHOLE / 2,
     CHANCE_BLINDING = WHOLE / 16,
-    CAUTION_BLIND = 3 * 3, /* An eighth a round. */
+    CAUTION_BLIND = 3 * 4, /* A sixteenth a round. */
 };
 
 void congestion_start(struct congestion *congestion, uint64_t rtt_ms, uint64_t sent)
