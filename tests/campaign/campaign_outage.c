@@ -53,7 +53,23 @@ static unsigned draw_member(struct campaign *campaign, unsigned but)
     return UINT_MAX;
 }
 
-static uint64_t notice_ms(struct world *world)
+/* The longest that any member waits for an answer of other. It remembers a line that was slow. */
+static uint64_t patience_for(struct world *world, unsigned other)
+{
+    uint64_t most_ms = PATIENCE_MS;
+
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        if (i != other && world_takes_part(world, i) && hears(world, i, other)) {
+            const struct peers *peers = &world_gossip(world, i)->node->peers;
+            uint32_t number = peers_find_key(peers, world_identity(world, other)->key);
+
+            most_ms = most(most_ms, peer_patience(peers->items[number]));
+        }
+    }
+    return most_ms;
+}
+
+static uint64_t notice_ms(struct world *world, uint64_t patience_ms)
 {
     uint64_t most_ms = 0;
 
@@ -63,7 +79,7 @@ static uint64_t notice_ms(struct world *world)
 
         if (node != NULL)
             most_ms = most(most_ms, (WAITS + 3 * (uint64_t)presence_extra_tries(node)) *
-                                        most(node->options.period_ms, PATIENCE_MS));
+                                        most(node->options.period_ms, patience_ms));
     }
     return PROBE_MS + most_ms;
 }
@@ -71,6 +87,7 @@ static uint64_t notice_ms(struct world *world)
 static void stall_and_kill(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
+    uint64_t patience_ms = patience_for(world, node); /* The stall must not add to it. */
     uint64_t bound_ms;
 
     world_pause(world, node);
@@ -78,7 +95,7 @@ static void stall_and_kill(struct campaign *campaign, unsigned node)
     world_resume(world, node);
     world_run(world, splitmix_between(&campaign->lots, 1, 10) * SECOND_MS);
     world_kill(world, node, VIRTUAL_DAMAGE_NONE);
-    bound_ms = notice_ms(world);
+    bound_ms = notice_ms(world, patience_ms);
     for (uint64_t ms = 0; ms < bound_ms && find_hearer(world, node) != UINT_MAX; ms += LOOK_MS)
         world_run(world, LOOK_MS);
     if (find_hearer(world, node) != UINT_MAX)

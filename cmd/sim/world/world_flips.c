@@ -287,7 +287,7 @@ void world_look_after(struct world_node *node)
 
 /* ---- Whether a node can notice that its store was set back. ---- */
 
-/* What a store tells about that: docs/reference/protocol.md, "Evidence". */
+/* What a store tells about that. */
 struct look {
     const struct world_node *node;
     const struct gossip_side *side;
