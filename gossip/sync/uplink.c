@@ -22,6 +22,7 @@ enum {
     FRAMED_PERCENT = 120, /* Events in full datagrams, by their own bytes. */
     ACK_LATE_MS = 1000,   /* An ack that takes so much longer than an exchange is overdue. */
     MANY_FLOWS = 3,
+    TELLING_BYTES = 128 << 10, /* More than a shaper lets through at once. */
     /* A line from which nothing has come for the first time is down. Its flows need the second. */
     DOWN_MS = 1000,
     RECOVERY_MS = 4000,
@@ -239,7 +240,15 @@ static void become_narrow(struct gossip_node *node)
     struct uplink *uplink = &node->uplink;
     uint64_t now_ms = node->now_ms;
 
-    if (uplink->is_narrow || uplink->capacity >= WIDE_RATE)
+    if (uplink->is_narrow)
+        return;
+    /* The peers' own lines may congest the flows within a fraction of a second. Taking that for the
+     * line's best second would turn most peers away. */
+    if (!is_limited(uplink) && uplink->acked.bytes >= TELLING_BYTES)
+        uplink->capacity =
+            most(uplink->capacity, uplink->acked.bytes * SECOND_MS /
+                                       most(now_ms - uplink->acked.begun_ms, JUDGE_PAUSE_MS));
+    if (uplink->capacity >= WIDE_RATE)
         return;
     if (is_limited(uplink))
         uplink->capacity = most(uplink->capacity, uplink->gauged_rate / 4);

@@ -25,6 +25,12 @@ class ShopsTest(labs.LabTest):
                    'at 10m put n3 "k" "v" received-by 5\nexpect refused n3 0\n')
         self.lab("run", "x.lab", "--seeds", "1..5")
 
+    def test_office_serves_all_of_its_near_shops(self):
+        """Near nodes gauge no lines. The shops' own lines need 11 s."""
+        self.write("nodes 6\naccess n2..n6 down 4Mbit/s up 1Mbit/s latency 0ms queue 100ms\n"
+                   "at 15s publish n1 80 of 60000B\nexpect converged within 14s\n")
+        self.lab("run", "x.lab", "--seeds", "1..3")
+
     @unittest.skipIf(SEASON, "it takes minutes")
     def test_real_days(self):
         labs.PATIENCE = 3600
