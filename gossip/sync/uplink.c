@@ -14,6 +14,9 @@ enum {
     TOGETHER_CONGESTED_MS = 2000,
     /* Above 50 Mbit/s the processors and disks of the peers are more likely to be the limit. */
     WIDE_RATE = 50000000 / 8,
+    /* Without a gauge, peers usually tell no rates either, so their own full lines look like ours.
+     */
+    UNGAUGED_WIDE_RATE = 11000000 / 8,
     /* What a push adds to its events: a box, the head of a run, a hash and a seal. */
     PUSH_OVERHEAD = 280,
     CALM_MS = 30000,
@@ -248,7 +251,7 @@ static void become_narrow(struct gossip_node *node)
         uplink->capacity =
             most(uplink->capacity, uplink->acked.bytes * SECOND_MS /
                                        most(now_ms - uplink->acked.begun_ms, JUDGE_PAUSE_MS));
-    if (uplink->capacity >= WIDE_RATE)
+    if (uplink->capacity >= (uplink->gauged_rate == 0 ? UNGAUGED_WIDE_RATE : WIDE_RATE))
         return;
     if (is_limited(uplink))
         uplink->capacity = most(uplink->capacity, uplink->gauged_rate / 4);

@@ -17,8 +17,10 @@ bool saving_puts_off(struct exchange *exchange, const char *method, const char *
         (exchange->answered || (strcmp(method, "GET") == 0 && strcmp(path, "/v1/value") == 0 &&
                                 !connection_has_argument(exchange->connection, "base"))))
         return false;
+    /* Each call moves the connection to the front of the list that libmicrohttpd is walking. */
+    if (!exchange->is_untimed)
+        connection_set_idle_seconds(exchange->connection, 0);
     exchange->is_untimed = true;
-    connection_set_idle_seconds(exchange->connection, 0);
     http->resumed = true; /* libmicrohttpd asks again in each run. */
     return true;
 }
