@@ -28,6 +28,7 @@ enum {
      */
     FLOW_READ = 65536,
     FLOW_PARTS = 1 << 18,
+    SEARCHED_IDS = 4, /* A pull for more records comes of a list, and not of a search. */
     BURST_PARTS = 2 * GOSSIP_WINDOW_BYTES_MIN / PART_ROOM,
 };
 
@@ -591,6 +592,11 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
         (pull->request == 0 && peer->flow != NULL && peer->flow->pushes > 0) ||
         (!flows && !flows_may_send(node)))
         return GOSSIP_DATAGRAM_LIMITED;
+    /* A search may have found more records while this pull was open. So the next exchange of the
+     * peer begins another one. */
+    if (peer->search_turn == 1 && pull->records.size > 0 &&
+        pull->records.size <= SEARCHED_IDS * GOSSIP_ID_SIZE)
+        peer->search_turn = 0;
     withhold(node, peer, &copy);
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
     if (*ret_error >= 0 && !slots_admit_answer(node, peer, &copy))

@@ -154,10 +154,10 @@ class InstallServiceTest(CommandFixture):
         os.makedirs("/run/systemd/system")
         for name in ("systemctl", "systemd-sysusers", "systemd-tmpfiles", "gossip"):
             self.mock(name, "exit 0")
-        self.mock("runuser", "exit 126")
+        self.mock("setpriv", "exit 126")
         self.assertIn("the user gossip cannot run", self.install().stderr)
         self.assertFalse(os.path.exists("/usr/local/lib/systemd"))
-        self.mock("runuser", "exit 0")
+        self.mock("setpriv", "exit 0")
         self.assertEqual(self.install().returncode, 0)
 
         os.makedirs("/etc/systemd/system/multi-user.target.wants")

@@ -361,6 +361,9 @@ static void records_among_many(struct story *story)
 
     world_run(world, MINUTES(2));
     add_former(world, FORMER);
+    /* In a line, so many records need about two minutes to reach the last node. */
+    for (int i = 0; i < 60 && count_members(world, is_evicted) < NODES * FORMER; i++)
+        world_run(world, SECONDS(1));
     world_stop(world, LAST);
     add_former(world, 1);
     world_start(world, LAST);
