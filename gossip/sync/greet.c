@@ -215,7 +215,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (peer->holdings.is_reported)
         peer_forget_holdings(peer);
     /* The path to a peer includes our own line, and the peer's may be as slow. */
-    if (is_new && peer->answers == 0)
+    if (!peer->has_boot)
         peer->rtt_ms = most(peer->rtt_ms, 2 * uplink_trip_ms(node));
     if (is_new)
         peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS); /* It may be on another path now. */

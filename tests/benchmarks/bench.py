@@ -123,7 +123,7 @@ class Bench(unittest.TestCase):
         self.assertEqual(process.returncode, 0, errors)
         if reason := re.search(r"- gossip: (.*(strace|does not count).*)", tables):
             self.skipTest(reason[1])
-        self.assertRegex(tables, r"one sync of a backup writes, MB +\d")
+        self.assertRegex(tables, r"\ngossip( +\d[\d.]*){4}\s")
         self.assert_nothing_is_left()
 
     def test_shaped_link(self) -> None:

@@ -48,9 +48,9 @@ class Fixture(CommandFixture):
         self.check(result, OK)
         return result.out
 
-    def slow_down(self, injection):
+    def slow_down(self, injection, calls="", *more):
         """Returns a function that lets the disk be quick again."""
-        tracer = subprocess.Popen(["strace", "-f", "-p", str(self.node.process.pid), "-o", self.trace, "-e", "trace=" + SYNCS,
+        tracer = subprocess.Popen(["strace", "-f", "-p", str(self.node.process.pid), "-o", self.trace, "-e", "trace=" + SYNCS + calls, *more,
                                    "-e", f"inject={SYNCS}:{injection}"], stderr=subprocess.PIPE, text=True)
 
         def end():
@@ -121,6 +121,12 @@ class SlowDiskTest(Fixture):
             wait_until(lambda: ask(self.connection, "GET", "/v1/value?key=k")[1] == b"1", "the sync ends")
             self.check(answer.result(), OK)
         self.assertEqual(late.getresponse().status, 200)
+
+    def test_node_does_without_its_thread(self):
+        self.slow_down("delay_enter=10000", ",clone,clone3", "-e", "inject=clone,clone3:error=EAGAIN")
+        for value in "123":
+            self.do("put", "k", value)
+        self.assertEqual(self.do("get", "k"), b"3")
 
     def test_failed_sync_ends_the_node_and_never_shows(self):
         shown = set()

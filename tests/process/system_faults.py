@@ -204,12 +204,13 @@ def reader_while_starting(root):
 
 
 def threads(root):
-    """D19: it has one thread and no child, so that no limit on either is in its way."""
+    """D19: it has no child, and one thread beside that for a slow disk, which it can do without (cli_slow_disk.py). So no
+    limit on either is in its way."""
     directory = make(os.path.join(root, "threads"))
     node = Node(directory)
     expect(node.start() and node.publish(b"one") == 1, "does not start", node.lines)
     place = "/proc/%d/task" % node.process.pid
-    expect(os.listdir(place) == [str(node.process.pid)], "has threads:", os.listdir(place))
+    expect(len(os.listdir(place)) <= 2, "has threads:", os.listdir(place))
     with open("%s/%d/children" % (place, node.process.pid), encoding="ascii") as file:
         expect(file.read() == "", "has children")
     expect(node.end() == 0, "does not stop")
