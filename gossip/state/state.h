@@ -240,6 +240,7 @@ struct gauge {
     uint64_t ended_ms;
     uint64_t delivery;
     uint64_t acked;
+    uint64_t trusted_ms; /* A rate was dropped, so the next one holds until then. */
 };
 
 /* Looking for a better source of events: sync/claims.h. */
@@ -251,6 +252,8 @@ struct claims {
 
 /* sync/slots.h */
 struct slots {
+    const struct peer *fed;    /* The first peer that our last push to all was meant for, */
+    uint64_t fed_ms;           /* and when that was. */
     const struct peer *newest; /* The last peer that has got a slot. */
     /* Until then no peer takes a slot from others; 0: not yet worked out for the newest one. */
     uint64_t takeover_ms;

@@ -12,9 +12,6 @@
 enum {
     MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8,
     RATE_SIZE = 4,
-    /* Our guesses for a peer that has told no rate, and for one whose train has found no limit.
-     * Jitter hides the limit of lines from about 3 Mbit/s on, so greater rates order nobody. */
-    UNLIMITED_RATE = 4000000 / 8,
     /* A peer that leaves so many questions in a row unanswered may be too old, or our line is down.
      * A writer asks it again after the pause. */
     OFFERS_MAX = 4,

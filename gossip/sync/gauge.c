@@ -18,25 +18,46 @@ enum {
     FIRST_PAUSE_MS = 3000, /* The first meetings are over then. It doubles with each lost train. */
     TRAINS_MAX = 5,
     DELAYS_MAX = 8,
-    /* A line may change. A node that has events measures it again after the first time, and one
-     * that has sent a hundred trains' worth after the second. */
+    /* A line may change. A node that has events measures it again after the first time; one that
+     * tells a limit to the peers of a transfer after the second; and one that has sent a hundred
+     * trains' worth after the third. */
     OLD_MS = 3600000,
+    TOLD_OLD_MS = 600000,
     BUSY_OLD_MS = 120000,
     BUSY_BYTES = 100 * BALLAST_BYTES,
 };
+
+static bool has_told_since(const struct gossip_node *node, uint64_t since_ms)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        if (node->peers.items[node->peers.met[i]]->fitness.told_ms >= since_ms)
+            return true;
+    }
+    return false;
+}
 
 static bool is_old(const struct gossip_node *node)
 {
     const struct gauge *gauge = &node->gauge;
     bool is_busy = uplink_acked(node) - gauge->acked >= BUSY_BYTES;
+    uint64_t age_ms = node->now_ms - gauge->ended_ms;
 
-    return gauge->ended_ms == 0 ||
-           (node->delivery != gauge->delivery &&
-            node->now_ms - gauge->ended_ms >= (is_busy ? BUSY_OLD_MS : OLD_MS));
+    if (gauge->ended_ms == 0)
+        return true;
+    if (node->delivery == gauge->delivery)
+        return false;
+    return age_ms >= (is_busy ? BUSY_OLD_MS : OLD_MS) ||
+           (age_ms >= TOLD_OLD_MS && uplink_rate(node) != RATE_WIDE &&
+            has_told_since(node, gauge->ended_ms + TOLD_OLD_MS));
 }
 
 void gauge_review(struct gossip_node *node, const struct peer *peer)
 {
+    /* No train passes a full queue, so the flows alone must judge the line until it has room. */
+    if (node->now_ms >= node->gauge.trusted_ms && uplink_is_below_gauge(node)) {
+        uplink_note_gauged(node, 0);
+        node->gauge = (struct gauge){.trusted_ms = node->now_ms + BUSY_OLD_MS};
+    }
     if (node->gauge.due_ms == 0 && peer_is_far(peer) && peer_can(peer, CAN_TAKE_LIGHT_PUSHES) &&
         node->lasting.without == 0 && is_old(node))
         node->gauge.due_ms = node->now_ms + pace_jitter(node, FIRST_PAUSE_MS);
@@ -44,8 +65,10 @@ void gauge_review(struct gossip_node *node, const struct peer *peer)
 
 static void rest(struct gossip_node *node)
 {
-    node->gauge = (struct gauge){
-        .ended_ms = node->now_ms, .delivery = node->delivery, .acked = uplink_acked(node)};
+    node->gauge = (struct gauge){.ended_ms = node->now_ms,
+                                 .delivery = node->delivery,
+                                 .acked = uplink_acked(node),
+                                 .trusted_ms = node->gauge.trusted_ms};
 }
 
 static uint64_t find_rate(const struct gauge *gauge)

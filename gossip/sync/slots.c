@@ -21,16 +21,34 @@ enum {
     IDLE_MS = 15000,
 };
 
-bool slots_admit_push(const struct gossip_node *node, const struct peer *peer,
-                      const uint32_t *receivers, size_t count)
+/* Whether all others wait for the events that peer gets from us as they are written. */
+static bool is_fed(const struct gossip_node *node, const struct peer *peer)
 {
-    if (count < most(uplink_copies(node), node->receipts.is_hurried ? 2 : 1))
+    if (node_forwarder(node) != NULL)
+        return peer == node_forwarder(node);
+    return peer == node->slots.fed && node->now_ms - node->slots.fed_ms < SECOND_MS;
+}
+
+bool slots_admit_push(struct gossip_node *node, const struct peer *peer, const uint32_t *receivers,
+                      size_t count)
+{
+    struct slots *slots = &node->slots;
+    bool is_pulled;
+
+    if (slots->fed_ms != node->now_ms) {
+        slots->fed = peer;
+        slots->fed_ms = node->now_ms;
+    }
+    /* The first peer has fallen behind and pulls. Its copy must not go to the next one as well. */
+    is_pulled = slots->fed != peer && (count == 0 || receivers[0] != slots->fed->number) &&
+                slots->fed->flow != NULL && flow_is_answering(slots->fed->flow);
+    if (count + is_pulled < most(uplink_copies(node), node->receipts.is_hurried ? 2 : 1))
         return true;
     for (size_t i = 0; i < count; i++) {
         if (!presence_are_apart(node->peers.items[receivers[i]], peer))
             return false;
     }
-    return true;
+    return !is_pulled || presence_are_apart(slots->fed, peer);
 }
 
 static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
@@ -39,8 +57,8 @@ static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
 
     if (flow == NULL || peer->state != GOSSIP_PEER_ALIVE)
         return false;
-    if (peer == node_forwarder(node))
-        return flow->open > 0 || flow->pushes > 0;
+    if (is_fed(node, peer))
+        return flow->open > 0 || flow->pushes > 0 || node_forwarder(node) == NULL;
     if (flow->slot == SLOT_RESERVED)
         return node->now_ms - flow->slot_ms < START_MS + peer_patience(peer);
     return flow->slot == SLOT_HELD && flow_is_answering(flow);
@@ -48,7 +66,7 @@ static bool holds_slot(const struct gossip_node *node, const struct peer *peer)
 
 static bool is_starting(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer != node_forwarder(node) &&
+    return !is_fed(node, peer) &&
            (peer->flow->slot == SLOT_UNASKED ||
             node->now_ms - peer->flow->slot_ms < START_MS + peer_patience(peer));
 }
@@ -56,7 +74,7 @@ static bool is_starting(const struct gossip_node *node, const struct peer *peer)
 /* How much of the line peer can pass on to others. */
 static uint64_t weight_of(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer == node_forwarder(node) ? uplink_capacity(node) : fitness_rate(peer) / 4 * 3;
+    return is_fed(node, peer) ? uplink_capacity(node) : fitness_rate(peer) / 4 * 3;
 }
 
 /* The same for a peer with a slot. Once it has had time to begin, it counts only with what it
@@ -79,7 +97,7 @@ static bool is_tried(const struct gossip_node *node, const struct peer *peer)
 static bool precedes(const struct gossip_node *node, const struct peer *other,
                      const struct peer *peer)
 {
-    if (other == node_forwarder(node))
+    if (is_fed(node, other))
         return true;
     /* Neither its rank nor its slot helps a peer that has shown that it takes far less. */
     if (is_tried(node, other) &&
@@ -123,7 +141,7 @@ static bool has_room(const struct gossip_node *node, const struct peer *peer, ui
         if (!presence_are_apart(other, peer))
             load += load_of(node, other);
     }
-    return peer == node_forwarder(node) ||
+    return is_fed(node, peer) ||
            (windows <= room && load + least(weight_of(node, peer), load) / 2 <= capacity);
 }
 
@@ -169,7 +187,7 @@ static void wind_up(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->flow != NULL && peer != node_forwarder(node))
+        if (peer->flow != NULL && !is_fed(node, peer))
             peer->flow->rest_count = 0;
     }
 }
@@ -235,7 +253,7 @@ void slots_note_end(const struct gossip_node *node, struct peer *peer)
 
 bool slots_was_served(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer == node_forwarder(node) ||
+    return is_fed(node, peer) ||
            (peer->flow != NULL &&
             (peer->flow->slot == SLOT_HELD || peer->flow->slot == SLOT_RESERVED) &&
             (holds_slot(node, peer) ||

@@ -7,6 +7,7 @@
  *
  * Pushes. New events go to as many peers as the line can carry, and always to the same ones. The
  * others learn of them by exchanges. A peer that hears none of the chosen ones gets pushes too.
+ * Without a forwarder, the first of them has the forwarder's claim to the line.
  *
  * Answers. A peer is served unless peers that it hears already pass on as much as the line carries.
  * A peer with a clearly better line takes the slot of a worse one. Peers that do not hear each
@@ -24,8 +25,8 @@
 #include "gossip/state/state.h"
 
 /* Whether to push to peer, beside the receivers that are chosen already. */
-bool slots_admit_push(const struct gossip_node *node, const struct peer *peer,
-                      const uint32_t *receivers, size_t count);
+bool slots_admit_push(struct gossip_node *node, const struct peer *peer, const uint32_t *receivers,
+                      size_t count);
 
 /* Whether to answer the wants of a pull. The flow to peer has begun the answer. */
 bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struct wire_pull *pull);

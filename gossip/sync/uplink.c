@@ -95,6 +95,12 @@ uint64_t uplink_share(const struct gossip_node *node, const struct flow *flow)
     return most(flow->lately.bytes, age_ms < SECOND_MS ? flow->lately.before : 0);
 }
 
+/* The better of the last two seconds. */
+static uint64_t acked_lately(const struct gossip_node *node)
+{
+    return most(node->uplink.acked.bytes, node->uplink.acked.before);
+}
+
 void uplink_note_gauged(struct gossip_node *node, uint64_t rate)
 {
     struct uplink *uplink = &node->uplink;
@@ -104,10 +110,22 @@ void uplink_note_gauged(struct gossip_node *node, uint64_t rate)
         uplink->is_narrow = false;
         uplink->needed_ms = uplink->full_rate = 0;
     }
+    /* The line has got worse, so what it has carried before counts no more. */
+    if (is_limited(uplink) && rate < uplink->gauged_rate / 2)
+        uplink->full_rate = uplink->capacity = acked_lately(node);
     uplink->gauged_rate = rate;
 }
 
-uint64_t uplink_rate(const struct gossip_node *node)
+bool uplink_is_below_gauge(const struct gossip_node *node)
+{
+    const struct uplink *uplink = &node->uplink;
+
+    return is_limited(uplink) && uplink->is_narrow && uplink->is_full &&
+           uplink_narrow_ms(node) >= 2 * SECOND_MS && acked_lately(node) < uplink->gauged_rate / 4;
+}
+
+/* The rate of the line itself, without the limit that the user has set. */
+static uint64_t line_rate(const struct gossip_node *node)
 {
     const struct uplink *uplink = &node->uplink;
 
@@ -115,6 +133,15 @@ uint64_t uplink_rate(const struct gossip_node *node)
         return most(uplink->gauged_rate, uplink->full_rate);
     return uplink_was_narrow(node) && uplink->full_rate != 0 ? uplink->full_rate
                                                              : uplink->gauged_rate;
+}
+
+uint64_t uplink_rate(const struct gossip_node *node)
+{
+    uint64_t rate = line_rate(node);
+    uint64_t rate_max = node->options.rate_max;
+
+    return rate_max != 0 && rate_max < (rate == RATE_WIDE ? UNLIMITED_RATE : rate) ? rate_max
+                                                                                   : rate;
 }
 
 uint64_t uplink_guess(const struct gossip_node *node)
@@ -217,8 +244,9 @@ static bool is_full(const struct gossip_node *node, struct census census)
     /* Under this limit events wait in the node, and no flow meets a queue. */
     if (rate_max != 0 && census.alive > 1 && demand_rate(node) * census.alive > rate_max)
         return true;
-    /* A gauged line is full if it has over a second's work for several peers. */
-    if (is_limited(uplink) && census.used > 1 && census.bytes > uplink_rate(node))
+    /* A line with a known limit is full if it has over a second's work for several peers. */
+    if (census.used > 1 && ((is_limited(uplink) && census.bytes > uplink_rate(node)) ||
+                            (rate_max != 0 && census.bytes > rate_max)))
         return true;
     /* A full line still brings something. What an outage has cost the flows shows nothing. */
     if (uplink->down_ms != 0 && node->now_ms - uplink->down_ms < RECOVERY_MS)

@@ -16,7 +16,8 @@
  * THE RULES
  *
  *   1. A line becomes narrow if the flows to most peers are congested together, if it has more than
- *      a second's work by its gauged rate (gauge.h), or if direct pushes would exceed rate_max.
+ *      a second's work by its gauged rate (gauge.h) or by rate_max, or if direct pushes would
+ *      exceed rate_max.
  *   2. A flow that has about the rate of its peer's line is no evidence. Neither is an outage: a
  *      full line still brings something.
  *   3. A line is wide again once direct pushes would have needed less than half of it for a while.
@@ -33,13 +34,21 @@
 /* The rate of a line of which nothing is known but that a train has found no limit. */
 enum { RATE_WIDE = INT32_MAX };
 
+/* Our guess for such a line, and for a peer that has told no rate. Jitter hides the limit of lines
+ * from about 3 Mbit/s on, so greater rates order nobody. */
+enum { UNLIMITED_RATE = 4000000 / 8 };
+
 /* Events that fit two datagrams together are small. */
 enum { SMALL_BYTES = 2048 };
 
-/* A train has found this rate (gauge.h). */
+/* A train has found this rate (gauge.h); 0: what it has found is outdated. */
 void uplink_note_gauged(struct gossip_node *node, uint64_t rate);
 
-/* The bytes a second that the line carries, by all evidence; RATE_WIDE; or 0 if there is none. */
+/* Whether the line is full although it carries only a fraction of its gauged rate. */
+bool uplink_is_below_gauge(const struct gossip_node *node);
+
+/* The bytes a second that the line carries, by all evidence and within rate_max; RATE_WIDE; or 0 if
+ * there is no evidence. */
 uint64_t uplink_rate(const struct gossip_node *node);
 
 /* The same, but without evidence it is a careful guess from the round trip. */

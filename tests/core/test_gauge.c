@@ -51,6 +51,24 @@ GUARD(idle_node_sends_no_second_train)
     assert_int_equal(gauge_deadline(n1), UINT64_MAX);
 }
 
+GUARD(limit_that_a_transfer_relies_on_is_measured_again)
+{
+    halt_far();
+    gauge_review(n1, peer_of(n1, n2));
+    for (unsigned i = 0; i < 2; i++) {
+        send_train();
+        answer_train(100);
+    }
+    n1->delivery++;
+    pass(n1, 11 * STORY_MINUTE_MS);
+    gauge_review(n1, peer_of(n1, n2));
+    assert_int_equal(gauge_deadline(n1), UINT64_MAX);
+
+    OK(fitness_announce(n1, peer_of(n1, n3)));
+    gauge_review(n1, peer_of(n1, n2));
+    assert_int_not_equal(gauge_deadline(n1), UINT64_MAX);
+}
+
 GUARD(near_and_old_peers_get_no_train)
 {
     halt(4);
@@ -82,6 +100,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GUARD_TEST(limit_is_measured_twice_and_the_greater_rate_counts),
         GUARD_TEST(idle_node_sends_no_second_train),
+        GUARD_TEST(limit_that_a_transfer_relies_on_is_measured_again),
         GUARD_TEST(near_and_old_peers_get_no_train),
         GUARD_TEST(peer_with_ballast_cannot_time_the_train),
     };

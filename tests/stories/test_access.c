@@ -369,6 +369,42 @@ static void backlog_crosses_the_line_about_once(struct story *story)
 }
 
 /* What the site has learnt of its wide line must not let it serve all peers at once. */
+/* All nodes are far enough apart to gauge their lines, so no peer seems wider than the site. */
+static void writer_finds_that_its_line_has_got_worse(struct story *story)
+{
+    static const struct virtual_access before = {
+        .down = MEGABYTE, .up = MEGABYTE, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
+    static const struct virtual_access after = {
+        .down = MEGABYTE, .up = 256 * ACCESS_KBIT, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
+    struct world *world = story_begin_with(story, NODES, &(struct world_options){0});
+    struct site_figures figures;
+
+    site_connect(world, &before, &before);
+    site_write(world, &(struct site_writing){200, 500, 0, 8 * STORY_MINUTE_MS});
+    assert_in_range(uplink_rate(core_of(world, SITE)), MEGABYTE / 2, 2 * MEGABYTE);
+    virtual_network_set_access(world_network(world), SITE, &after);
+    figures = fill_half(world, &after, 4000);
+    assert_in_range(figures.up_percent, 95, 250);
+    assert_in_range(figures.took_ms, 0, 5 * STORY_SECOND_MS);
+    story_end(story);
+}
+
+/* No node can send more than two copies, so none can be the forwarder. */
+static void limited_peers_share_the_copies(struct story *story)
+{
+    static const struct virtual_access line = {
+        .down = MEGABYTE, .up = 256 * ACCESS_KBIT, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
+    struct world *world = story_begin_with(
+        story, 7, &(struct world_options){.payload_max = MEGABYTE, .rate_max = line.up * 5 / 4});
+    struct site_figures figures;
+
+    site_connect(world, &line, &wide);
+    figures = fill_half(world, &line, 4000);
+    assert_in_range(figures.up_percent, 95, 250);
+    assert_in_range(figures.median_ms, 1, 4000);
+    story_end(story);
+}
+
 static void backlog_crosses_a_line_that_has_got_worse(struct story *story)
 {
     struct world *world = begin(story, NODES, &wide);
@@ -798,6 +834,8 @@ SITE_STORY(write_that_waits_for_members_is_as_fast)
 SITE_STORY(peers_that_the_forwarder_does_not_hear_get_pushes)
 SITE_STORY(rate_limit_counts_as_a_narrow_line)
 SITE_STORY(backlog_crosses_the_line_about_once)
+SITE_STORY(writer_finds_that_its_line_has_got_worse)
+SITE_STORY(limited_peers_share_the_copies)
 SITE_STORY(backlog_crosses_a_line_that_has_got_worse)
 SITE_STORY(peer_with_a_slot_cannot_hold_events_back)
 SITE_STORY(narrow_office_serves_all_shops)
@@ -844,6 +882,8 @@ int main(void)
         STORY_TEST(peers_that_the_forwarder_does_not_hear_get_pushes),
         STORY_TEST(rate_limit_counts_as_a_narrow_line),
         STORY_TEST(backlog_crosses_the_line_about_once),
+        STORY_TEST(writer_finds_that_its_line_has_got_worse),
+        STORY_TEST(limited_peers_share_the_copies),
         STORY_TEST(backlog_crosses_a_line_that_has_got_worse),
         STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
         STORY_TEST(narrow_office_serves_all_shops),
