@@ -267,6 +267,7 @@ struct spread_peer {
     /* What we have told the peer. */
     uint64_t told;   /* XOR over the ids of the nodes that we did not hear then; 0: none. */
     unsigned repeat; /* How many more exchanges repeat it, in case a message is lost. */
+    bool is_informed; /* It relies on our reports, although it hears most nodes itself. */
     bool has_news;   /* A member is back: tell it, even if the peer has no other use for it. */
 };
 

@@ -110,6 +110,10 @@ void liveness_note_answer(struct gossip_node *node, struct peer *peer)
     hearing->has_gateway = hearing->gateway != NO_PEER;
     forget_delays(node, peer);
     hearing->doubt -= hearing->doubt > 0;
+    /* Behind a NAT, misses on an idle path show only that it had closed. */
+    if (peer->presence.quiet_ms >= KEEP_LEAST_MS &&
+        (hearing->has_closed || node->now_ms < hearing->gateway_ms))
+        peer_forget_unanswered(peer);
     hearing->doubt = (unsigned)most(
         hearing->doubt,
         DOUBT_OF_MISS * least(2 * (uint64_t)peer->presence.unanswered, EXTRA_MISSES_MAX));

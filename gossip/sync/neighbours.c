@@ -94,20 +94,27 @@ static void check_missed(struct gossip_node *node, const struct spread_peer *tel
     for (size_t i = 0; i < node->peers.met_count && has_news; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->state == GOSSIP_PEER_ALIVE &&
-            (peer->in_step_number != node->delivery || presence_is_quiet(node, peer)) &&
-            !presence_peer_hears(teller, peer->certificate.node))
-            neighbours_plan_check(node, peer);
+        if (peer->state != GOSSIP_PEER_ALIVE ||
+            (peer->in_step_number == node->delivery && !presence_is_quiet(node, peer)) ||
+            presence_peer_hears(teller, peer->certificate.node))
+            continue;
+        /* The gateway's own list may have been lost, and an exchange makes it repeat that. */
+        if (presence_leaves_to_gateway(node, peer))
+            peer = node->peers.items[node->peers.hearing.gateway];
+        neighbours_plan_check(node, peer);
     }
 }
 
 /* Whether a peer needs to know whom we hear. It does not if it hears none of the nodes that we do
  * not hear: it passes nothing on to those anyway. So only the first nodes that miss a dead node
- * tell others, and not every node every other. */
+ * tell others, and not every node every other. But a peer that relies on our reports would learn of
+ * a death only with the next one. */
 static bool has_use(const struct gossip_node *node, const struct spread_peer *peer)
 {
     bool hears_all = true;
 
+    if (peer->is_informed)
+        return true;
     for (size_t i = 0; i < listed_count(node); i++) {
         const struct peer *other = listed(node, i);
 
@@ -148,6 +155,15 @@ bool neighbours_is_remote(const struct gossip_node *node, const struct peer *pee
 
     return peer->spread.hears_only ? count <= node->peers.count - node->peers.out_count
                                    : count >= node->peers.count + node->peers.out_count;
+}
+
+void neighbours_note_report(const struct gossip_node *node, struct peer *asker,
+                            const struct peer *member)
+{
+    /* The asker may just have been quicker than we to notice a death, or be a leaf of a star. */
+    if (member->state == GOSSIP_PEER_ALIVE && member->presence.missed == 0 &&
+        !neighbours_is_remote(node, asker))
+        asker->spread.is_informed = true;
 }
 
 int neighbours_send(struct gossip_node *node, uint32_t number, const struct wire_spread *spread)

@@ -18,11 +18,12 @@
  * THE RULES
  *
  *   1. Changes wait for a second, so that one message has them all.
- *   2. A peer gets a first list only if it hears a node that we miss. After that it gets each
- *      change.
+ *   2. A peer gets a first list only if it hears a node that we miss, or relies on our reports
+ *      although it hears most nodes. After that it gets each change.
  *   3. A list names those that we hear or those that we miss, whichever are fewer, and has a bound.
  *   4. A list counts only if it came in a later box than the one before.
  *   5. If a peer misses a node that we hear, we ask that node soon: it may be gone, or lack events.
+ *      If we leave that node to our gateway (members/presence.h), we ask the gateway.
  *
  * neighbours_check() asserts the bounds.
  */
@@ -38,6 +39,10 @@ int neighbours_note(struct gossip_node *node, uint32_t peer, const struct wire_s
 /* Whether peer hears at most half of the other nodes. Then few nodes could bring it an event that
  * is lost on the way from its author. */
 bool neighbours_is_remote(const struct gossip_node *node, const struct peer *peer);
+
+/* We have reported on member to asker (reports.h). */
+void neighbours_note_report(const struct gossip_node *node, struct peer *asker,
+                            const struct peer *member);
 
 /* We push new events to peer, which may not get them from any other node. Plans an exchange that
  * shows whether they have arrived: soon, or at once if the peer was silent for long. */

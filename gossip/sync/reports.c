@@ -659,6 +659,7 @@ enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, st
         /* Charge the asker's budget for the work of comparing the member's clock with ours. */
         budget_note_read(node, peer->number, 1024 + 64 * node->have.count);
         write_member(node, peer, member, &asked, &report);
+        neighbours_note_report(node, peer, member);
         *ret_error = refresh(node, peer, member, &asked);
     }
     if (*ret_error >= 0)

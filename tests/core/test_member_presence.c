@@ -4,6 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/presence.h"
+#include "gossip/sync/liveness.h"
 #include "gossip/sync/suspicion.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
@@ -102,6 +103,23 @@ GUARD(limited_member_cannot_feign_a_nat)
     }
 }
 
+/* Doubt of the network would delay the notice of each later death. */
+GUARD(path_that_a_nat_had_closed_raises_no_doubt)
+{
+    for (int has_nat = 0; is_case(has_nat, 2); has_nat++) {
+        struct peer *peer;
+
+        halt(3);
+        peer = peer_of(n1, n2);
+        n1->peers.hearing.has_closed = has_nat;
+        n1->peers.hearing.doubt = 0;
+        peer->presence.quiet_ms = STORY_MINUTE_MS;
+        peer->presence.unanswered = 2;
+        liveness_note_answer(n1, peer);
+        assert_int_equal(presence_extra_tries(n1) == 0, has_nat);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -109,6 +127,7 @@ int main(void)
         GUARD_TEST(only_a_fresh_answer_vouches),
         GUARD_TEST(first_word_of_a_member_that_was_just_heard_counts_briefly),
         GUARD_TEST(limited_member_cannot_feign_a_nat),
+        GUARD_TEST(path_that_a_nat_had_closed_raises_no_doubt),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

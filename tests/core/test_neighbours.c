@@ -46,12 +46,48 @@ GUARD(quiet_node_that_a_peer_misses_is_asked_at_once)
     assert_int_equal(peer_of(n1, n3)->check_ms, n1->now_ms);
 }
 
+/* The gateway's own list may have been lost, and it repeats that only in an exchange. */
+GUARD(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it)
+{
+    struct peer *gateway;
+
+    halt(4);
+    gateway = peer_of(n1, n4);
+    pass(n1, STORY_MINUTE_MS);
+    n1->peers.hearing.gateway = gateway->number;
+    n1->peers.hearing.has_gateway = gateway->in_step = true;
+    peer_of(n1, n3)->presence.is_closed = true;
+    peer_of(n1, n3)->check_ms = gateway->check_ms = 0;
+    note_list(1000, 1);
+    assert_int_equal(peer_of(n1, n3)->check_ms, 0);
+    assert_int_equal(gateway->check_ms, n1->now_ms);
+}
+
+GUARD(peer_that_relies_on_our_reports_is_told_of_a_loss)
+{
+    for (int relies = 0; is_case(relies, 2); relies++) {
+        halt(4);
+        note_list(1000, 1);
+        peer_of(n1, n2)->spread.told = 0;
+        peer_of(n1, n2)->spread.is_informed = false;
+        if (relies)
+            neighbours_note_report(n1, peer_of(n1, n2), peer_of(n1, n3));
+        peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        node_hearing_changed(n1);
+        pass(n1, 2 * STORY_SECOND_MS);
+        OK(neighbours_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), relies);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(list_counts_only_from_a_later_box),
         GUARD_TEST(only_a_peer_that_hears_a_missed_node_gets_the_list),
         GUARD_TEST(quiet_node_that_a_peer_misses_is_asked_at_once),
+        GUARD_TEST(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it),
+        GUARD_TEST(peer_that_relies_on_our_reports_is_told_of_a_loss),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
