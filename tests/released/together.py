@@ -15,6 +15,7 @@ import re
 import signal
 import subprocess
 import sys
+import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -31,6 +32,7 @@ from set_back import put_back, set_back  # pylint: disable=wrong-import-position
 
 MANY = 3000
 FORMER = os.path.join(os.path.dirname(GOSSIP), "../tests/benchmarks/benchmark_former")
+FORGER = os.path.join(os.path.dirname(GOSSIP), "../tests/released/forger")
 
 
 class Member:
@@ -456,6 +458,33 @@ class VersionTest(TogetherFixture):
         old.command = GOSSIP
         old.start(a)
         wait_until(lambda: versions()["old"] == ours, "a knows of the upgrade")
+
+
+class LightPushTest(TogetherFixture):
+    def test_lost_repeated_and_forged(self):
+        """Far nodes write small events over bad links, and one member abuses light pushes."""
+        faults = self.path("faults")
+        with open(faults, "w", encoding="ascii") as file:
+            file.write("out * latency 20ms jitter 5ms loss 10% duplicate 10%\n")
+        options = ["--period", "200", "--allow-faults", "--faults", faults]
+        a = self.member("a", GOSSIP, options=options)
+        others = {"b": GOSSIP, "old": RELEASE, "older": RELEASE, "forger": FORGER}
+        members = [a] + [self.member(name, command, a, options=options) for name, command in others.items()]
+        clock = {}
+        for member in members:
+            wait_until(lambda member=member: len(member.alive()) == len(others), member.name + " hears all")
+        for member in members * 3:
+            member.wait_ready()
+            member.publish("small")
+            clock[member.name] = clock.get(member.name, 0) + 1
+            time.sleep(0.35)  # More events than three a second are not sent as light pushes.
+            self.assert_agree(members, clock)
+        for member in members[:-1]:
+            counts = member.lines("status")[0]["datagrams"]
+            refused = counts["unsupported"] if member.command == RELEASE else counts["forged"] + counts["malformed"]
+            self.assertGreater(refused, 0, (member.name, counts))
+            member.stop()
+            member.run("verify")
 
 
 class RetentionTest(TogetherFixture):
