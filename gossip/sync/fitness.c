@@ -92,16 +92,19 @@ static bool is_nearer(const struct peer *a, const struct peer *b)
     return a->near_ms + a->near_ms / 2 + RTT_FAR_MS < b->near_ms;
 }
 
-bool fitness_outranks(const struct gossip_node *node, const struct peer *a, const struct peer *b)
+bool fitness_surpasses(const struct peer *a, const struct peer *b)
 {
     uint64_t rate_a = least(fitness_rate(a), UNLIMITED_RATE);
     uint64_t rate_b = least(fitness_rate(b), UNLIMITED_RATE);
 
     if (rate_a >= 2 * rate_b || rate_b >= 2 * rate_a)
         return rate_a > rate_b;
-    if (is_nearer(a, b) || is_nearer(b, a))
-        return is_nearer(a, b);
-    return a == presence_gateway(node);
+    return is_nearer(a, b);
+}
+
+bool fitness_outranks(const struct gossip_node *node, const struct peer *a, const struct peer *b)
+{
+    return fitness_surpasses(a, b) || (a == presence_gateway(node) && !fitness_surpasses(b, a));
 }
 
 int fitness_announce(struct gossip_node *node, struct peer *peer)

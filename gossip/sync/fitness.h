@@ -65,6 +65,9 @@ uint64_t fitness_hope(const struct gossip_node *node, const struct peer *peer);
 /* Whether a is clearly better placed than b to pass events on. */
 bool fitness_outranks(const struct gossip_node *node, const struct peer *a, const struct peer *b);
 
+/* The same, but only by their lines. */
+bool fitness_surpasses(const struct peer *a, const struct peer *b);
+
 /* Tells peer our rate, if we know one. NOMEM. */
 int fitness_announce(struct gossip_node *node, struct peer *peer);
 

@@ -378,6 +378,14 @@ static int make_offers(struct gossip_node *node, uint32_t peer, const struct wir
     return error;
 }
 
+/* If the flows are full of what the line has not yet shown that it can carry, it may be narrow
+ * although we have not found that yet. */
+static bool has_room_for_burst(const struct gossip_node *node)
+{
+    return !uplink_is_narrow(node) &&
+           (flows_have_room(node) || uplink_capacity(node) >= GOSSIP_RUN_SIZE_MAX);
+}
+
 static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull,
                        struct window *window)
 {
@@ -412,8 +420,8 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
     if (flows && is_full && !window->more && flow->index < FLOW_PARTS)
         note_rest(flow, window);
     /* An answer that does not flow goes at once, and a run may have a megabyte. */
-    if (uplink_is_narrow(node) && !flow_answers(flow, pull->request) &&
-        window->slice_count > BURST_PARTS) {
+    if (!flow_answers(flow, pull->request) && window->slice_count > BURST_PARTS &&
+        !has_room_for_burst(node)) {
         window->slice_count = BURST_PARTS;
         is_full = true;
     }

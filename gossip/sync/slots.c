@@ -93,6 +93,15 @@ static bool is_tried(const struct gossip_node *node, const struct peer *peer)
            node->now_ms - peer->flow->first_slot_ms >= START_MS + peer_patience(peer);
 }
 
+/* A change loses the run that is under way. So once the holder of a slot is well into it, only a
+ * clearly better line is worth that. */
+static bool displaces(const struct gossip_node *node, const struct peer *peer,
+                      const struct peer *holder)
+{
+    return is_tried(node, holder) ? fitness_surpasses(peer, holder)
+                                  : fitness_outranks(node, peer, holder);
+}
+
 /* Whether other comes before peer. Among equals, the one with a slot does. */
 static bool precedes(const struct gossip_node *node, const struct peer *other,
                      const struct peer *peer)
@@ -103,8 +112,8 @@ static bool precedes(const struct gossip_node *node, const struct peer *other,
     if (is_tried(node, other) &&
         4 * uplink_share(node, other->flow) < uplink_share(node, peer->flow))
         return false;
-    return peer->flow->slot == SLOT_HELD ? fitness_outranks(node, other, peer)
-                                         : !fitness_outranks(node, peer, other);
+    return peer->flow->slot == SLOT_HELD ? displaces(node, other, peer)
+                                         : !displaces(node, peer, other);
 }
 
 /* Whether other has an answer from before the line was found narrow, and a better claim to a slot.

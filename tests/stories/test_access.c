@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "gossip/library/service.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/fitness.h"
@@ -368,7 +369,6 @@ static void backlog_crosses_the_line_about_once(struct story *story)
     story_end(story);
 }
 
-/* What the site has learnt of its wide line must not let it serve all peers at once. */
 /* All nodes are far enough apart to gauge their lines, so no peer seems wider than the site. */
 static void writer_finds_that_its_line_has_got_worse(struct story *story)
 {
@@ -405,6 +405,7 @@ static void limited_peers_share_the_copies(struct story *story)
     story_end(story);
 }
 
+/* What the site has learnt of its wide line must not let it serve all peers at once. */
 static void backlog_crosses_a_line_that_has_got_worse(struct story *story)
 {
     struct world *world = begin(story, NODES, &wide);
@@ -614,6 +615,57 @@ static void answer_that_does_not_flow_is_cut(struct story *story)
     assert_int_equal(error, GOSSIP_OK);
     assert_in_range(site->batch.datagram_count, 16, 32);
     world_tell(world, SITE, "turn");
+    story_end(story);
+}
+
+/* Many peers may pull at once, before anything has shown that the line is narrow. */
+static void answer_is_cut_if_the_flows_are_full(struct story *story)
+{
+    static const uint8_t payload[MEGABYTE];
+    struct world *world = begin(story, NODES, &megabit);
+    struct gossip_node *site = core_of(world, SITE);
+    struct wire_pull pull = {
+        .request = 1, .events = FLOW_PULL_EVENTS, .size = GOSSIP_WINDOW_BYTES, .want_count = 1};
+    uint64_t seq = story_have(world, SITE, SITE) + 1;
+    int error = GOSSIP_OK;
+
+    world_isolate(world, SITE);
+    assert_true(world_publish(world, SITE, payload, sizeof(payload)));
+    world_run(world, 100);
+    assert_false(site->uplink.is_narrow);
+    pull.wants[0] = (struct wire_want){
+        .author = site->authors.items[site->self]->stored.id, .first = seq, .last = seq};
+    site->step.is_taken = false;
+    batch_start(&site->batch, &site->authors);
+    site->flows.bytes += GOSSIP_FLOWS_BYTES;
+    assert_int_equal(serve_pull(site, site->peers.met[0], &pull, &error), GOSSIP_DATAGRAM_ACCEPTED);
+    site->flows.bytes -= GOSSIP_FLOWS_BYTES;
+    assert_int_equal(error, GOSSIP_OK);
+    assert_in_range(site->batch.datagram_count, 16, 32);
+    world_rejoin(world, SITE);
+    world_tell(world, SITE, "turn");
+    story_end(story);
+}
+
+/* The peer that the site has joined is no better than the one that has most of a run by now. */
+static void late_gateway_does_not_take_a_slot(struct story *story)
+{
+    struct world *world = begin(story, NODES, &quarter_megabit);
+    unsigned gateway = node_of(world, presence_gateway(core_of(world, SITE)));
+    uint64_t seq = story_have(world, SITE, SITE);
+    unsigned holders = 0;
+
+    site_write_offline(world, 20, 40000);
+    story_unlink(world, SITE, gateway);
+    while (uplink_acked(core_of(world, SITE)) < 400000)
+        world_run(world, STORY_SECOND_MS);
+    story_link(world, SITE, gateway);
+    world_stop(world, gateway);
+    world_start(world, gateway);
+    world_run(world, 22 * STORY_SECOND_MS);
+    for (unsigned i = 0; i < SITE; i++)
+        holders += story_have(world, i, SITE) > seq;
+    assert_int_not_equal(holders, 0);
     story_end(story);
 }
 
@@ -842,6 +894,8 @@ SITE_STORY(narrow_office_serves_all_shops)
 SITE_STORY(put_and_stop_on_a_full_line_reaches_all)
 SITE_STORY(line_of_unknown_width_keeps_nobody_waiting)
 SITE_STORY(answer_that_does_not_flow_is_cut)
+SITE_STORY(answer_is_cut_if_the_flows_are_full)
+SITE_STORY(late_gateway_does_not_take_a_slot)
 SITE_STORY(slow_reader_fetches_each_event_once)
 SITE_STORY(large_events_cross_an_awful_link_about_once)
 SITE_STORY(trickling_source_is_overtaken)
@@ -891,6 +945,8 @@ int main(void)
         STORY_TEST(line_of_unknown_width_keeps_nobody_waiting),
         STORY_TEST(restored_shop_gets_its_events_from_a_busy_office),
         STORY_TEST(answer_that_does_not_flow_is_cut),
+        STORY_TEST(answer_is_cut_if_the_flows_are_full),
+        STORY_TEST(late_gateway_does_not_take_a_slot),
         STORY_TEST(slow_reader_fetches_each_event_once),
         STORY_TEST(large_events_cross_an_awful_link_about_once),
         STORY_TEST(trickling_source_is_overtaken),
