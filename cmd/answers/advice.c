@@ -19,7 +19,7 @@ static void add_argument(const struct subject *subject, const struct gossip_peer
     size_t namesakes = strcmp(peer->name, gossip_identity_name(subject->identity)) == 0;
     struct gossip_peer other;
 
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &other) == GOSSIP_OK; i++)
+    for (size_t i = 0; host_peer(subject->gossip, i, &other) == GOSSIP_OK; i++)
         namesakes += strcmp(other.name, peer->name) == 0;
     if (namesakes > 1 || *peer->name == '-')
         text_add_hex(text, peer->key, KEY_BYTES);
@@ -54,7 +54,7 @@ void advice_add(const struct subject *subject, const char *step, size_t index,
 {
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "its address";
     struct gossip_peer peer = {0};
-    bool has_peer = gossip_peer(subject->gossip, index, &peer) == GOSSIP_OK;
+    bool has_peer = host_peer(subject->gossip, index, &peer) == GOSSIP_OK;
 
     if (peer.address.port != 0)
         gossip_address_to_text(&peer.address, address);

@@ -85,7 +85,7 @@ static const char *name_of(const struct subject *subject, size_t index)
 {
     struct gossip_peer peer;
 
-    return gossip_peer(subject->gossip, index, &peer) == GOSSIP_OK ? peer.name : "this node";
+    return host_peer(subject->gossip, index, &peer) == GOSSIP_OK ? peer.name : "this node";
 }
 
 static const char *explain_unheard(const struct subject *subject, size_t index,

@@ -31,7 +31,7 @@ static bool get_member(const struct subject *subject, size_t index, struct membe
         ret_member->is_out = subject_is_out(subject, ret_member->key);
         return true;
     }
-    if (gossip_peer(subject->gossip, index - 1, &peer) < 0)
+    if (host_peer(subject->gossip, index - 1, &peer) < 0)
         return false;
     ret_member->name = peer.name;
     memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
@@ -177,8 +177,7 @@ bool members_is_unheard(const struct subject *subject, size_t index)
     struct gossip_peer peer;
 
     return takes_part(subject, index, &member) &&
-           gossip_peer(subject->gossip, index, &peer) == GOSSIP_OK &&
-           peer.state != GOSSIP_PEER_ALIVE;
+           host_peer(subject->gossip, index, &peer) == GOSSIP_OK && peer.state != GOSSIP_PEER_ALIVE;
 }
 
 bool members_is_out_of_reach(const struct subject *subject, size_t index)
@@ -214,7 +213,7 @@ const char *members_next(const struct subject *subject, members_test *test, cons
 {
     struct gossip_peer peer;
 
-    while (gossip_peer(subject->gossip, (*index)++, &peer) == GOSSIP_OK) {
+    while (host_peer(subject->gossip, (*index)++, &peer) == GOSSIP_OK) {
         if ((!except || memcmp(peer.key, except, GOSSIP_KEY_SIZE) != 0) &&
             test(subject, *index - 1))
             return peer.name;

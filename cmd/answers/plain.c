@@ -293,7 +293,7 @@ static void add_stops(const struct subject *subject, bool is_narrow, struct text
 {
     struct gossip_peer peer;
 
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
         if (host_has_stopped(subject->gossip, i) && !subject_is_former(subject, i, &peer))
             text_print(ret_text, "%s has stopped\n", peer_name(subject, &peer, is_narrow));
 }
@@ -358,7 +358,7 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
         add_strangers(subject, ret_text);
         return GOSSIP_OK;
     }
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
         if (former > 0 && host_is_former(subject->gossip, i))
             continue;
         if (strlen(peer_name(subject, &peer, is_narrow)) > widths.name)
@@ -369,7 +369,7 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
     }
     add_row(headings, widths, subject->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++) {
-        if (gossip_peer(subject->gossip, i, &peer) < 0 ||
+        if (host_peer(subject->gossip, i, &peer) < 0 ||
             (former > 0 && host_is_former(subject->gossip, i)))
             continue;
         if (subject->folding != FOLD_NONE && subject_is_replaced(subject, peer.key))

@@ -66,7 +66,7 @@ static bool expects_others(const struct subject *subject, const struct peer_coun
 
     for (size_t i = 0; subject_join(subject, i, &join); i++)
         unanswered += join.trouble != NULL;
-    for (size_t i = 0; unanswered > 0 && gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+    for (size_t i = 0; unanswered > 0 && host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
         unanswered -= !identity_had_key(subject->identity, peer.key);
     return peers->known > 0 || unanswered > 0;
 }

@@ -89,7 +89,7 @@ static bool has_key_left(const struct subject *subject, const uint8_t key[GOSSIP
 {
     struct gossip_peer peer;
 
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
         if (memcmp(peer.key, key, GOSSIP_KEY_SIZE) == 0)
             return has_left(subject, i);
     return subject_has_left(subject) &&
@@ -145,7 +145,7 @@ struct peer_counts subject_count_peers(const struct subject *subject)
     struct peer_counts counts = {0};
     struct gossip_peer peer;
 
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
         enum reach reach = subject_reach(subject, i, &peer);
 
         if (subject_is_out(subject, peer.key)) {
@@ -302,7 +302,7 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
     struct shown_peer shown = {.member.size = sizeof(shown.member), .lacks = UINT64_MAX};
     const struct gossip_member *member = &shown.member;
     struct gossip_health health;
-    int result = gossip_peer(subject->gossip, index, &shown.peer);
+    int result = host_peer(subject->gossip, index, &shown.peer);
 
     if (result >= 0)
         result = gossip_member_get(subject->gossip, index, &shown.member);

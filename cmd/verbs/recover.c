@@ -18,6 +18,7 @@
 #include "cmd/verbs/common/recover_files.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 #include "store/base/lock.h"
 #include "store/sqlite/sqlite.h"
@@ -142,7 +143,7 @@ static enum exit_code check_owner(const struct recovering *recovering, const str
     if (recovering->has_new_key || !recovering->has_key ||
         identity_had_key(recovering->identity, recovering->key))
         return EXIT_OK;
-    for (size_t i = 0; gossip_peer(gossip, i, &peer) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_peer(gossip, i, &peer) == GOSSIP_OK; i++) {
         if (memcmp(peer.key, recovering->key, GOSSIP_KEY_SIZE) != 0)
             continue;
         complain("recover: %s/%s is the store of %s, and %s/%s the key of %s, so nothing was "

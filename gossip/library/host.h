@@ -128,6 +128,9 @@ void queue_review(struct gossip *gossip,
 /* Gives the result STOPPED to all publications that are not written. Call it after a run. */
 void queue_stop(struct gossip *gossip);
 
+/* As gossip_peer(), but the node does not count the caller as an observer. */
+int host_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret_peer);
+
 /* As pace_note_observer(). */
 void host_note_observer(struct gossip *gossip);
 

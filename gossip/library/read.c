@@ -9,8 +9,10 @@
 #include "gossip/clocks/hlc.h"
 #include "gossip/members/presence.h"
 #include "gossip/format/proof.h"
+#include "gossip/library/host.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
 
 int gossip_event_after(struct gossip *gossip, uint64_t after, struct gossip_event *ret_event)
 {
@@ -313,7 +315,7 @@ size_t gossip_peer_count(const struct gossip *gossip)
     return gossip->node->peers.count;
 }
 
-int gossip_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret_peer)
+int host_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret_peer)
 {
     const struct gossip_node *node = gossip->node;
     const struct peer *peer;
@@ -332,6 +334,12 @@ int gossip_peer(const struct gossip *gossip, size_t index, struct gossip_peer *r
         .answered = peer->answers};
     memcpy(ret_peer->key, peer->certificate.key, GOSSIP_KEY_SIZE);
     return GOSSIP_OK;
+}
+
+int gossip_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret_peer)
+{
+    pace_note_observer(gossip->node);
+    return host_peer(gossip, index, ret_peer);
 }
 
 bool gossip_peer_is_indirect(const struct gossip *gossip, size_t index)

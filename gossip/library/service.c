@@ -17,6 +17,7 @@
 #include "gossip/library/admin/member_expiry.h"
 #include "gossip/library/poison.h"
 #include "gossip/state/museum.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
@@ -63,10 +64,13 @@ static bool may_step_next(const struct gossip *gossip)
 int gossip_timeout_ms(struct gossip *gossip)
 {
     uint64_t now = handle_now_ms(gossip);
-    uint64_t deadline = gossip->deadline_ms;
+    uint64_t deadline;
 
     if (gossip->failed < 0)
         return -1;
+    if (pace_take_rousing(gossip->node))
+        gossip->deadline_ms = 0;
+    deadline = gossip->deadline_ms;
     if (gossip->is_stale && gossip->rebuild_ms > now)
         return (int)(gossip->rebuild_ms - now);
     if (may_step_next(gossip) || queue_can_overtake(gossip) || gossip->is_stale ||

@@ -11,6 +11,7 @@ enum {
     TELL_APART_MS = 20,
     ALERT_PERIODS = 10,
     OBSERVED_MS = 300000, /* Longer than monitors usually leave between two looks. */
+    ALONE_PERIODS = 4,    /* In this time, peers that are awake begin most of their exchanges. */
     /* A cluster is calm with up to three events a second, and a burst of six. */
     EVENT_MS = 333,
     CALM_MS = 6 * EVENT_MS,
@@ -21,6 +22,7 @@ void node_wake(struct gossip_node *node)
     uint64_t soon = node->now_ms + node->options.period_ms;
 
     node->pace.woken_ms = node->now_ms;
+    node->pace.has_slept = false;
     node->pace.interval_ms = node->options.period_ms;
     node->pace.exchange_ms = least(node->pace.exchange_ms, soon);
     if (node->turns.watched != NO_PEER)
@@ -29,18 +31,50 @@ void node_wake(struct gossip_node *node)
         peers_stir_leaning(&node->peers);
 }
 
+/* Peers that nobody observes sleep on and do not ask us, so we make up for their exchanges. */
+static void wake_for_observer(struct gossip_node *node)
+{
+    node->pace.alone_ms = node->now_ms + node_periods(node, ALONE_PERIODS);
+    node_wake(node);
+}
+
 void pace_note_event(struct gossip_node *node, bool is_light)
 {
     node->pace.events_ms =
         least(most(node->pace.events_ms, node->now_ms) + EVENT_MS, node->now_ms + 2 * CALM_MS);
-    if (!is_light || !pace_is_calm(node) || node->lasting.start.wants_receipts ||
-        node->now_ms < node->pace.observed_ms)
+    if (!is_light || !pace_is_calm(node) || node->lasting.start.wants_receipts)
         node_wake(node);
+    else if (node->now_ms < node->pace.observed_ms)
+        wake_for_observer(node);
+    else
+        node->pace.has_slept = true;
 }
 
 void pace_note_observer(struct gossip_node *node)
 {
     node->pace.observed_ms = node->now_ms + OBSERVED_MS;
+    if (node->pace.has_slept) {
+        node->pace.is_roused = true;
+        wake_for_observer(node);
+    }
+}
+
+uint32_t pace_fanout(const struct gossip_node *node)
+{
+    return node->options.fanout * (node->now_ms < node->pace.alone_ms ? 2 : 1);
+}
+
+void pace_note_asked(struct gossip_node *node)
+{
+    node->pace.alone_ms -= least(node->pace.alone_ms, node_periods(node, ALONE_PERIODS / 2));
+}
+
+bool pace_take_rousing(struct gossip_node *node)
+{
+    bool is_roused = node->pace.is_roused;
+
+    node->pace.is_roused = false;
+    return is_roused;
 }
 
 bool pace_has_events(const struct gossip_node *node)
@@ -71,7 +105,8 @@ void pace_note_start_of_peer(struct gossip_node *node)
 
 void pace_slow_down(struct gossip_node *node, uint64_t limit_ms)
 {
-    if (node->now_ms < node->pace.alert_ms || (node->lasting.without & WITHOUT_SLOWDOWN) != 0)
+    if (node->now_ms < most(node->pace.alert_ms, node->pace.alone_ms) ||
+        (node->lasting.without & WITHOUT_SLOWDOWN) != 0)
         return;
     node->pace.interval_ms =
         least(node->pace.interval_ms * 2, most(limit_ms, node->options.period_ms));

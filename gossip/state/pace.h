@@ -15,9 +15,18 @@ void node_wake(struct gossip_node *node);
  */
 void pace_note_event(struct gossip_node *node, bool is_light);
 
-/* Somebody has looked how many peers are in step, which only exchanges show. So for some minutes
- * all events wake the node. */
+/* Somebody has looked which peers are in step, which only exchanges show. So the last event wakes
+ * the node if it has not done so, and for some minutes all events do. */
 void pace_note_observer(struct gossip_node *node);
+
+/* Returns true once after such a waking. The deadline of the last step is then too late. */
+bool pace_take_rousing(struct gossip_node *node);
+
+/* How many exchanges to begin in this period. */
+uint32_t pace_fanout(const struct gossip_node *node);
+
+/* A peer has begun an exchange, which suggests that the peers are awake. */
+void pace_note_asked(struct gossip_node *node);
 
 /* Whether an event has come in the last few periods. */
 bool pace_has_events(const struct gossip_node *node);

@@ -151,6 +151,9 @@ struct pace {
     uint64_t addresses_ms; /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;
     uint64_t observed_ms; /* See pace_note_observer(): until then. */
+    uint64_t alone_ms;    /* Until then, peers may sleep although an observer keeps us awake. */
+    bool has_slept;       /* An event has come, and nothing has woken the node since. */
+    bool is_roused;       /* An observer has woken it between two steps. */
     bool is_remote;       /* Most peers are far, so small events may go as light pushes. */
     uint64_t events_ms;   /* A third of a second for each new event; it runs ahead if many come. */
 };
@@ -275,6 +278,7 @@ struct forwarding {
     uint64_t handed_bytes; /* Of the events after owed.seq. */
     bool is_around;        /* The last events were small, and some direct paths may be closed. */
     bool is_spared;        /* Only that speaks against direct copies, so those go too. */
+    bool is_rare;          /* They were small, and few events come. */
     bool is_light;         /* They went to the forwarder as a light push. */
     bool is_fresh;         /* The flows have not yet been told of this forwarder. */
     bool is_released;      /* We withhold nothing until the monitor confirms events again. */
@@ -295,6 +299,8 @@ struct forwarding {
         unsigned monitor_strikes;   /* Bad answers in a row. */
         unsigned monitor_misses;    /* Missing ones. */
         unsigned good_ticks;
+        uint64_t confirmed_ms;       /* When the monitor last confirmed events. */
+        const struct peer *left_out; /* A peer that has lacked them since; NULL: none. */
     } watch;
     uint64_t tick_ms;  /* When to ask both again, while the state is WATCHED. */
     unsigned failures; /* Forwarders that have failed in a row. */

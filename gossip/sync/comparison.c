@@ -8,6 +8,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/museum.h"
+#include "gossip/sync/forward.h"
 #include "gossip/sync/receive.h"
 
 void comparison_start(struct comparison *comparison, size_t room)
@@ -47,6 +48,7 @@ static void show_unknown(struct gossip_node *node, uint32_t peer, const uint8_t 
                                          author->stored.id, GOSSIP_ID_SIZE) != 0)
         return;
     lacks_note(node, node->peers.items[peer], author->stored.id, 0, false);
+    forward_note_lack(node, node->peers.items[peer], author->stored.number, 0);
     show_author(node, exchange, author, comparison);
 }
 
@@ -152,6 +154,7 @@ static int compare_entry(struct gossip_node *node, uint32_t peer, const uint8_t 
     if (entry->cut != author->stored.cut ||
         (entry->have < have && !is_on_its_way(node, author, entry->have, comparison)))
         show_author(node, exchange, author, comparison);
+    forward_note_lack(node, node->peers.items[peer], number, entry->have);
     if (entry->have < have || have == 0)
         return GOSSIP_OK;
     digest_head(node->crypto, exchange, author, head);

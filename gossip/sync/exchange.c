@@ -434,6 +434,7 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         if (digest->authors.present || digest->records.present)
             return GOSSIP_DATAGRAM_MALFORMED;
         peers_note_opening(&node->peers, peer, node->now_ms);
+        pace_note_asked(node);
         *ret_error = answer(node, number, digest, &opening);
         readiness_note_opening(node, peer, &opening);
         return GOSSIP_DATAGRAM_ACCEPTED;

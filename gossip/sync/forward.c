@@ -29,6 +29,10 @@ enum {
     /* A peer that still asks for the same confirmed event after this time gets it from nobody else.
      */
     WITHHELD_MS = 3000,
+    /* A peer may have been left out if it lacks at most so many events, so soon after the monitor
+     * has confirmed them. Otherwise it has been away. */
+    LEFT_OUT_EVENTS = 16,
+    LEFT_OUT_MS = 15000,
     /* When a line is found to be narrow, about this many seconds of events already wait for it. */
     BACKLOG_SECONDS = 4,
 };
@@ -151,7 +155,7 @@ static void replace(struct gossip_node *node)
     forwarding->handed_bytes += forwarding->owed.bytes;
     dismiss(node);
     /* Small events are quicker by direct copies than by a second try. */
-    if (forwarding->is_light && !uplink_is_dear(node)) {
+    if (forwarding->is_rare && !uplink_is_dear(node)) {
         if (forwarding->confirmed < forwarding->handed)
             forwarding->failed = forwarding->confirmed + 1;
         return;
@@ -196,6 +200,7 @@ bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uin
     }
     forwarding->handed = node->authors.items[author]->stored.have;
     forwarding->handed_bytes += bytes;
+    forwarding->is_rare = light_suits(node, bytes);
     forwarding->is_light =
         forward_may_be_light(node, bytes) && peer_can(forwarding->forwarder, CAN_TAKE_LIGHT_PUSHES);
     if (forwarding->state == FORWARDING_IDLE)
@@ -301,12 +306,56 @@ static void hear_monitor(struct gossip_node *node, uint64_t have)
         return;
     }
     watch->monitor_strikes = 0;
+    watch->confirmed_ms = node->now_ms;
+    watch->left_out = NULL;
     forwarding->confirmed = watch->checked;
     forwarding->is_released = false;
     if (++watch->good_ticks >= PROVEN_TICKS)
         forwarding->failures = 0;
     if (forwarding->confirmed == forwarding->handed)
         forwarding->state = FORWARDING_IDLE;
+}
+
+/* Begins an exchange with one more peer that relies on the forwarder, which cannot foresee which.
+ */
+static void ask_another(struct gossip_node *node)
+{
+    size_t start = (size_t)random_below(&node->random, node->peers.met_count);
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[(start + i) % node->peers.met_count]];
+
+        if (peer != node->forwarding.monitor && peer != node->forwarding.watch.left_out &&
+            peer_is_there(peer) && peer->exchange == EXCHANGE_NONE &&
+            candidates_is_covered(node, peer) && !presence_may_be_closed(node, peer)) {
+            peer_want_exchange(&node->peers, peer);
+            return;
+        }
+    }
+}
+
+void forward_note_lack(struct gossip_node *node, const struct peer *peer, uint32_t author,
+                       uint64_t have)
+{
+    struct forwarding *forwarding = &node->forwarding;
+    struct forward_watch *watch = &forwarding->watch;
+    uint64_t passed_ms = node->now_ms - watch->confirmed_ms;
+
+    if (author != forwarding->author || !candidates_is_covered(node, peer) ||
+        !forwarding->is_rare || uplink_is_dear(node) || peer == watch->left_out)
+        return;
+    if (have >= forwarding->confirmed || forwarding->confirmed - have > LEFT_OUT_EVENTS)
+        return;
+    /* What the peer has said within a round trip may be older than what the monitor has said. */
+    if (watch->confirmed_ms == 0 || passed_ms < peer->near_ms || passed_ms > LEFT_OUT_MS)
+        return;
+    if (watch->left_out == NULL) {
+        watch->left_out = peer;
+        ask_another(node);
+        return;
+    }
+    forwarding->confirmed = have;
+    replace(node);
 }
 
 /* The round trip of our line. It is the shorter of two, so that the forwarder cannot win time by

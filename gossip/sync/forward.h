@@ -17,7 +17,8 @@
  *
  *   1. The monitor is a second peer. It must have what the forwarder had a second ago. After usual
  *      pushes it begins an exchange with each peer that may lack them; light.h checks light ones.
- *   2. Two bad answers in a row, or none, replace the forwarder. Light events then go directly.
+ *   2. Two bad answers in a row, or none, replace the forwarder. Small events then go directly.
+ *      The same holds if two other peers lack small events that the monitor has confirmed.
  *   3. A forwarder that lags is excused while it takes bytes as fast as our line carries them, and
  *      has not yet taken enough. A very slow line gives it more time.
  *   4. While a writer on a dear line is watching, it does not serve its events to the nodes that
@@ -55,7 +56,11 @@ bool forward_take_change(struct gossip_node *node);
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author,
                        uint64_t first);
 
-/* Returns the first of the light events that a forwarder has failed to pass on, once; or 0. */
+/* A digest or a pull shows that peer has an author's events only up to have. */
+void forward_note_lack(struct gossip_node *node, const struct peer *peer, uint32_t author,
+                       uint64_t have);
+
+/* Returns the first of the small events that a forwarder has failed to pass on, once; or 0. */
 uint64_t forward_take_failed(struct gossip_node *node);
 
 /* The node stops, and can watch no longer. Returns the first own event that may not have reached

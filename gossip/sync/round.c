@@ -162,7 +162,7 @@ static int review_peers(struct gossip_node *node)
 static int begin_period(struct gossip_node *node)
 {
     pace_note_round(node);
-    for (uint32_t i = 0; i < node->options.fanout; i++) {
+    for (uint32_t i = 0; i < pace_fanout(node); i++) {
         uint32_t peer = choose(node);
         int error;
 

@@ -493,9 +493,12 @@ static void withhold(struct gossip_node *node, struct peer *peer, struct wire_pu
         const struct wire_want want = pull->wants[i];
 
         /* The wants of one author follow each other, and the first one decides. */
-        if (last_author == NULL || memcmp(last_author, want.author, GOSSIP_ID_SIZE) != 0)
-            is_withheld = forward_withholds(node, peer, authors_find(&node->authors, want.author),
-                                            want.first);
+        if (last_author == NULL || memcmp(last_author, want.author, GOSSIP_ID_SIZE) != 0) {
+            uint32_t author = authors_find(&node->authors, want.author);
+
+            forward_note_lack(node, peer, author, want.first - 1);
+            is_withheld = forward_withholds(node, peer, author, want.first);
+        }
         last_author = want.author;
         if (!is_withheld)
             pull->wants[kept++] = want;

@@ -135,7 +135,7 @@ void health_require_sound(struct world *world)
     }
 }
 
-/* What the original has shown of one peer, by gossip_peer(). */
+/* What the original has shown of one peer, by host_peer(). */
 struct seen {
     uint64_t answered;
     uint64_t exchanges;
@@ -198,7 +198,7 @@ static unsigned watch_original(struct world *world, unsigned original)
     while (world_now(world) < end_ms && world_is_sound(world) &&
            world_takes_part(world, original)) {
         for (size_t i = 0;
-             i < count && gossip_peer(world_gossip(world, original), i, &peer) == GOSSIP_OK; i++) {
+             i < count && host_peer(world_gossip(world, original), i, &peer) == GOSSIP_OK; i++) {
             if (!is_overdue(world, &peer, period_ms, &seen[i]))
                 continue;
             require_told(world, original, i, &peer);

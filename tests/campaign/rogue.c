@@ -7,6 +7,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/flow.h"
 #include "tests/campaign/rogue_state.h"
@@ -137,7 +138,7 @@ static bool is_met(const struct rogue *rogue, unsigned node)
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(gossip, i, &peer) == GOSSIP_OK &&
+        if (host_peer(gossip, i, &peer) == GOSSIP_OK &&
             memcmp(peer.key, rogue->identity->key, GOSSIP_KEY_SIZE) == 0)
             return peer.state == GOSSIP_PEER_ALIVE && address_equal(&peer.address, &rogue->address);
     }

@@ -51,6 +51,7 @@ programs = {
   'services': {'suites': ['long']},
   'sizes': {'suites': ['long'], 'quick': false, 'less': {'GOSSIP_TEST_NODES': '64'}},
   'slices': {'wrap': ['gossip_short_hash'], 'timeout': 300},
+  'small_events': {'suites': ['long'], 'quick': false},
   'spread': {'suites': ['long']},
   'store_limit': {},
   'stories': {'joined': 'worlds', 'timeout': 600},

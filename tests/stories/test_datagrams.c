@@ -16,6 +16,7 @@
 #include <cmocka.h>
 
 #include "gossip/format/datagram.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 
 enum {
@@ -199,7 +200,7 @@ static struct snapshot snapshot_of(const struct wire *wire, unsigned node)
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
         struct gossip_peer peer;
 
-        assert_int_equal(gossip_peer(gossip, i, &peer), GOSSIP_OK);
+        assert_int_equal(host_peer(gossip, i, &peer), GOSSIP_OK);
         snapshot.peers = mix(snapshot.peers, peer.state);
         snapshot.peers = mix(snapshot.peers, peer.address.port);
         snapshot.peers = mix(snapshot.peers, peer.in_step);

@@ -7,6 +7,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/records_first.h"
 
@@ -263,7 +264,7 @@ static bool is_proven(const struct evil *evil, unsigned node)
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
         struct gossip_peer peer;
 
-        EVIL_REQUIRE(gossip_peer(gossip, i, &peer) == GOSSIP_OK);
+        EVIL_REQUIRE(host_peer(gossip, i, &peer) == GOSSIP_OK);
         if (memcmp(peer.key, evil->identity->key, GOSSIP_KEY_SIZE) == 0)
             return peer.state == GOSSIP_PEER_ALIVE && address_equal(&peer.address, &evil->address);
     }

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "gossip/base/hex.h"
+#include "gossip/library/host.h"
 
 enum { TEXT_MAX = 65536, MEET_MS = 200000, AWAIT_MS = 200000 };
 
@@ -131,7 +132,7 @@ static bool is_in_step_with_all(struct gossip *gossip, size_t up)
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
         struct gossip_peer peer;
 
-        assert_int_equal(gossip_peer(gossip, i, &peer), GOSSIP_OK);
+        assert_int_equal(host_peer(gossip, i, &peer), GOSSIP_OK);
         in_step += peer.state == GOSSIP_PEER_ALIVE && peer.in_step;
     }
     return in_step + 1 >= up;
@@ -349,7 +350,7 @@ void story_print(struct world *world, unsigned node)
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
         struct gossip_peer peer;
 
-        assert_int_equal(gossip_peer(gossip, i, &peer), GOSSIP_OK);
+        assert_int_equal(host_peer(gossip, i, &peer), GOSSIP_OK);
         print_message("  %s port %u %s%s, heard %lld ms ago, %llu of %llu answered\n", peer.name,
                       peer.address.port, states[peer.state], peer.in_step ? ", in step" : "",
                       (long long)peer.heard_ms, (unsigned long long)peer.answered,

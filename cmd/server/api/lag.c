@@ -270,7 +270,7 @@ static int judge_peer(const struct lags *lags, struct lag_update *update, size_t
                       const struct gossip_member *member, struct lag *lag)
 {
     struct gossip_peer peer;
-    int error = gossip_peer(update->subject->gossip, index, &peer);
+    int error = host_peer(update->subject->gossip, index, &peer);
 
     if (error == GOSSIP_OK)
         error = gather(lags, update, member);

@@ -25,7 +25,7 @@ static void answer_members(const struct subject *subject, int error, bool force,
 
     text_add(&message, is_old ? "nodes of 0.1.0 cannot follow a renewal, and these take part:"
                               : "these members have not told their version:");
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
         if (renew_check_member(subject->gossip, i, force) == error && count++ <= NAMED_MAX)
             text_print(&message, " %s", count > NAMED_MAX ? "..." : peer.name);
     }

@@ -77,7 +77,7 @@ static struct steps count_steps(const struct subject *subject, const struct api_
     struct steps steps = {0};
     struct gossip_peer peer;
 
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
         if (peer.state != GOSSIP_PEER_ALIVE || subject_reach(subject, i, &peer) != REACH_ALIVE)
             continue;
         steps.alive++;
@@ -99,7 +99,7 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
     if (alive == 0) {
         text_print(ret_text, "not %s: no other node answers",
                    wait->condition == &caught_up ? "caught up" : "in step");
-        for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+        for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
             if (host_has_stopped(subject->gossip, i)) {
                 text_print(ret_text, ", and %s has stopped", peer.name);
                 break;
@@ -121,7 +121,7 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
             ret_text,
             "not in step: of %zu node%s that answer%s, %zu %s not known to hold the same:", alive,
             alive == 1 ? "" : "s", alive == 1 ? "s" : "", missing, missing == 1 ? "is" : "are");
-    for (size_t i = 0; named < NAMED_MAX && gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK;
+    for (size_t i = 0; named < NAMED_MAX && host_peer(subject->gossip, i, &peer) == GOSSIP_OK;
          i++) {
         if (subject_reach(subject, i, &peer) != REACH_ALIVE || is_done(subject, wait, i, &peer))
             continue;

@@ -20,7 +20,7 @@ static void tell(const struct subject *subject, size_t index, const char *kind,
     struct gossip_peer peer = {.name = gossip_identity_name(subject->identity)};
     bool is_trouble = telling->cause.size > 0 || telling->cause.failed;
 
-    (void)gossip_peer(subject->gossip, index, &peer); /* Else it is this node. */
+    (void)host_peer(subject->gossip, index, &peer); /* Else it is this node. */
     if (is_trouble)
         log_begin(log, MESSAGE_TROUBLE);
     else

@@ -513,7 +513,7 @@ static bool sim_read_members(struct stage *stage, unsigned node)
     sim_see_floor(sim, sim->numbers[node]);
     read_states(sim, node, known->members);
     known->alive = known->heard = (struct node_set){0};
-    for (size_t i = 0; gossip_peer(subject.gossip, i, &peer) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_peer(subject.gossip, i, &peer) == GOSSIP_OK; i++) {
         unsigned number = world_find_key(sim->world, peer.key);
         enum reach reach = subject_reach(&subject, i, &peer);
 

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "gossip/library/host.h"
+
 /* Whether all agree is asked after every step. A node that did not agree is asked first the next
  * time: mostly it still does not. */
 
@@ -65,7 +67,7 @@ static bool knows_itself_in_step(const struct world_node *node)
     for (size_t i = 0; i < gossip_peer_count(node->gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(node->gossip, i, &peer) == GOSSIP_OK && peer.state == GOSSIP_PEER_ALIVE &&
+        if (host_peer(node->gossip, i, &peer) == GOSSIP_OK && peer.state == GOSSIP_PEER_ALIVE &&
             peer.in_step)
             return true;
     }

@@ -1,0 +1,196 @@
+/*
+ * Small events between an office and its shops. They cause no exchanges, and yet no single node can
+ * hold one back, and a program can still see that its peers are in step.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "cmd/sim/world/world_state.h"
+#include "gossip/library/service.h"
+#include "gossip/state/state.h"
+#include "tests/campaign/site.h"
+
+enum {
+    NODES = 15,
+    OFFICE = 0,
+    WRITER = NODES - 1,
+    PAYLOAD_SIZE = 200,
+    CARRIER_SIZE = 400, /* A datagram with such an event is larger, and a digest is smaller. */
+};
+
+#define SMALL_STORY(name, seeds)                                                                   \
+    static void test_##name(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        story_tell_over(name, WORLD_MEMORY, seeds);                                                \
+    }
+
+static const struct virtual_access adsl = {.down = 2000 * ACCESS_KBIT,
+                                           .up = 256 * ACCESS_KBIT,
+                                           .queue_ms = ACCESS_QUEUE_MS,
+                                           .latency_ms = 20};
+
+/* The writer has written an event, and all have been quiet for some minutes since. With an odd
+ * seed the nodes ask for versions, as the command does. Else they know few, and few pushes are
+ * light. */
+static struct world *begin(struct story *story, const struct virtual_access *line)
+{
+    struct world *world = story_begin(story, NODES);
+
+    site_connect(world, line, line);
+    world_stop(world, OFFICE);
+    virtual_network_set_access(world_network(world), OFFICE, &(struct virtual_access){0});
+    world_start(world, OFFICE);
+    for (unsigned i = 0; i < NODES && story->seed % 2 == 1; i++)
+        world_gossip(world, i)->node->options.flags |= GOSSIP_ASK_VERSIONS;
+    world_run(world, 15 * (uint64_t)STORY_MINUTE_MS);
+    story_tells(world, WRITER, "x");
+    world_run(world, 5 * STORY_MINUTE_MS);
+    return world;
+}
+
+static uint64_t write_small(struct world *world)
+{
+    static const char payload[PAYLOAD_SIZE];
+    uint64_t seq = story_have(world, WRITER, WRITER) + 1;
+
+    assert_true(world_publish(world, WRITER, payload, sizeof(payload)));
+    return seq;
+}
+
+static unsigned count_lacking(struct world *world, uint64_t seq)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < NODES; i++)
+        count += world_state(world, i) == WORLD_UP && story_have(world, i, WRITER) < seq;
+    return count;
+}
+
+/* The node that gets the writer's one copy, and the nodes to which it passes no event. */
+struct cheat {
+    struct world *world;
+    unsigned forwarder;
+    enum trick { DIES, SERVES_NOBODY, SERVES_ONLY_MONITOR, LEAVES_ONE_OUT, WAYS } way;
+    unsigned other;
+    unsigned withheld;
+};
+
+static bool withhold(void *context, unsigned from, unsigned to,
+                     const struct gossip_datagram *datagram)
+{
+    struct cheat *cheat = context;
+    const struct gossip_node *writer = world_gossip(cheat->world, WRITER)->node;
+
+    if (cheat->forwarder == NODES && node_forwarder(writer) != NULL) {
+        cheat->forwarder = world_find_key(cheat->world, node_forwarder(writer)->certificate.key);
+        if (cheat->way == SERVES_ONLY_MONITOR)
+            cheat->other =
+                world_find_key(cheat->world, writer->forwarding.monitor->certificate.key);
+    }
+    if (from != cheat->forwarder || datagram->size < CARRIER_SIZE ||
+        (cheat->way == SERVES_ONLY_MONITOR && to == cheat->other) ||
+        (cheat->way == LEAVES_ONE_OUT && to != cheat->other))
+        return false;
+    cheat->withheld++;
+    return true;
+}
+
+static void tell_of_cheats(struct story *story, const struct virtual_access *line,
+                           uint64_t limit_ms)
+{
+    for (enum trick way = 0; way < WAYS; way++) {
+        struct world *world = begin(story, line);
+        struct cheat cheat = {world, NODES, way, 1 + (unsigned)(story->seed % (WRITER - 1)), 0};
+        uint64_t end_ms = world_now(world) + limit_ms;
+        uint64_t seq;
+
+        world_set_tap(world, withhold, &cheat);
+        seq = write_small(world);
+        while (cheat.withheld == 0 && world_now(world) < end_ms)
+            world_run(world, 10);
+        if (way == DIES && cheat.withheld > 0)
+            world_kill(world, cheat.forwarder, VIRTUAL_DAMAGE_NONE);
+        world_run(world, end_ms - world_now(world));
+        world_set_tap(world, NULL, NULL);
+        assert_int_not_equal(cheat.withheld, 0);
+        if (count_lacking(world, seq) > 0)
+            fail_msg("in way %d, %u nodes lack the event", way, count_lacking(world, seq));
+        story_end(story);
+    }
+}
+
+static void forwarder_cannot_hold_an_event_back_on_adsl(struct story *story)
+{
+    tell_of_cheats(story, &adsl, 5 * STORY_SECOND_MS);
+}
+
+static void forwarder_cannot_hold_an_event_back_on_2g(struct story *story)
+{
+    tell_of_cheats(story, &access_profiles[ACCESS_2G], 20 * STORY_SECOND_MS);
+}
+
+static void writer_dies_after_a_lost_push(struct story *story)
+{
+    struct world *world = begin(story, &access_profiles[ACCESS_LTE]);
+    unsigned unlucky = 1 + (unsigned)(story->seed % (WRITER - 1));
+    uint64_t seq;
+
+    virtual_network_set_part(world_network(world), unlucky, 1);
+    seq = write_small(world);
+    world_run(world, 150);
+    world_kill(world, WRITER, VIRTUAL_DAMAGE_NONE);
+    world_run(world, 850);
+    virtual_network_set_part(world_network(world), unlucky, 0);
+    assert_true(story_have(world, unlucky, WRITER) < seq);
+    world_run(world, 4 * STORY_SECOND_MS);
+    assert_int_equal(count_lacking(world, seq), 0);
+    story_end(story);
+}
+
+static unsigned count_in_step(struct world *world, unsigned node)
+{
+    struct gossip_peer peer;
+    unsigned count = 0;
+
+    for (size_t i = 0; gossip_peer(world_gossip(world, node), i, &peer) == GOSSIP_OK; i++)
+        count += peer.still_in_step;
+    world_set_deadline(&world->nodes[node]); /* As the loop of a program does. */
+    return count;
+}
+
+/* The program looks for the first time after the event. If all nodes wake, as they do after a usual
+ * push, a node has compared its events with about half of its peers within ten seconds. */
+static void program_sees_its_peers_in_step_again(struct story *story)
+{
+    struct world *world = begin(story, &adsl);
+
+    write_small(world);
+    world_run(world, STORY_SECOND_MS);
+    assert_in_range(count_in_step(world, WRITER), 0, NODES / 3);
+    world_run(world, 9 * STORY_SECOND_MS);
+    assert_in_range(count_in_step(world, WRITER), NODES / 3, NODES - 1);
+    story_end(story);
+}
+
+SMALL_STORY(forwarder_cannot_hold_an_event_back_on_adsl, 4)
+SMALL_STORY(forwarder_cannot_hold_an_event_back_on_2g, 4)
+SMALL_STORY(writer_dies_after_a_lost_push, 5)
+SMALL_STORY(program_sees_its_peers_in_step_again, 5)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(forwarder_cannot_hold_an_event_back_on_adsl),
+        STORY_TEST(forwarder_cannot_hold_an_event_back_on_2g),
+        STORY_TEST(writer_dies_after_a_lost_push),
+        STORY_TEST(program_sees_its_peers_in_step_again),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
