@@ -10,8 +10,10 @@ enum {
      * once. */
     TELL_APART_MS = 20,
     ALERT_PERIODS = 10,
-    OBSERVED_MS = 300000, /* Longer than monitors usually leave between two looks. */
-    ALONE_PERIODS = 4,    /* In this time, peers that are awake begin most of their exchanges. */
+    /* We expect an observer to look again within twice its last pause, and within these bounds. */
+    OBSERVED_LEAST_MS = 300000,
+    OBSERVED_MOST_MS = 7200000,
+    ALONE_PERIODS = 4, /* In this time, peers that are awake begin most of their exchanges. */
     /* A cluster is calm with up to three events a second, and a burst of six. */
     EVENT_MS = 333,
     CALM_MS = 6 * EVENT_MS,
@@ -52,9 +54,15 @@ void pace_note_event(struct gossip_node *node, bool is_light)
 
 void pace_note_observer(struct gossip_node *node)
 {
-    node->pace.observed_ms = node->now_ms + OBSERVED_MS;
-    if (node->pace.has_slept) {
-        node->pace.is_roused = true;
+    struct pace *pace = &node->pace;
+    uint64_t pause_ms = pace->observed_ms == 0 ? 0 : node->now_ms - pace->looked_ms;
+
+    pace->looked_ms = node->now_ms;
+    pace->observed_ms =
+        most(pace->observed_ms,
+             node->now_ms + least(most(2 * pause_ms, OBSERVED_LEAST_MS), OBSERVED_MOST_MS));
+    if (pace->has_slept) {
+        pace->is_roused = true;
         wake_for_observer(node);
     }
 }

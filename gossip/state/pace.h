@@ -16,7 +16,7 @@ void node_wake(struct gossip_node *node);
 void pace_note_event(struct gossip_node *node, bool is_light);
 
 /* Somebody has looked which peers are in step, which only exchanges show. So the last event wakes
- * the node if it has not done so, and for some minutes all events do. */
+ * the node if it has not done so, and all events do until the next look is overdue. */
 void pace_note_observer(struct gossip_node *node);
 
 /* Returns true once after such a waking. The deadline of the last step is then too late. */

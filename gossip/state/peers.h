@@ -265,10 +265,10 @@ struct spread_peer {
     struct relay_peer relay;
 
     /* What we have told the peer. */
-    uint64_t told;   /* XOR over the ids of the nodes that we did not hear then; 0: none. */
-    unsigned repeat; /* How many more exchanges repeat it, in case a message is lost. */
-    bool is_informed; /* It relies on our reports, although it hears most nodes itself. */
-    bool has_news;   /* A member is back: tell it, even if the peer has no other use for it. */
+    uint64_t told;          /* XOR over the ids of the nodes that we did not hear then; 0: none. */
+    unsigned repeat;        /* How many more exchanges repeat it, in case a message is lost. */
+    bool relies_on_reports; /* It hears most nodes, but has needed a report since its start. */
+    bool has_news; /* A member is back: tell it, even if the peer has no other use for it. */
 };
 
 /* Where our exchange with a peer stands. The functions peer_..._exchange() move it on. */

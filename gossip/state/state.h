@@ -151,6 +151,7 @@ struct pace {
     uint64_t addresses_ms; /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;
     uint64_t observed_ms; /* See pace_note_observer(): until then. */
+    uint64_t looked_ms;   /* When an observer last looked. */
     uint64_t alone_ms;    /* Until then, peers may sleep although an observer keeps us awake. */
     bool has_slept;       /* An event has come, and nothing has woken the node since. */
     bool is_roused;       /* An observer has woken it between two steps. */
@@ -295,17 +296,17 @@ struct forwarding {
         uint64_t checked; /* The same for the monitor. */
         bool awaits_forwarder;
         bool awaits_monitor;
-        unsigned forwarder_strikes; /* Bad or missing answers in a row. */
-        unsigned monitor_strikes;   /* Bad answers in a row. */
-        unsigned monitor_misses;    /* Missing ones. */
-        unsigned good_ticks;
+        unsigned forwarder_strikes;  /* Bad or missing answers in a row. */
+        unsigned monitor_strikes;    /* Bad answers in a row. */
+        unsigned monitor_misses;     /* Missing ones. */
         uint64_t confirmed_ms;       /* When the monitor last confirmed events. */
         const struct peer *left_out; /* A peer that has lacked them since; NULL: none. */
     } watch;
-    uint64_t tick_ms;  /* When to ask both again, while the state is WATCHED. */
-    unsigned failures; /* Forwarders that have failed in a row. */
-    uint64_t pause_ms; /* We choose none before then. */
-    uint64_t seek_ms;  /* We ask no peer for its fitness before then. */
+    uint64_t tick_ms;    /* When to ask both again, while the state is WATCHED. */
+    unsigned failures;   /* Forwarders that have failed in a row. */
+    unsigned good_ticks; /* How often a monitor has confirmed events since the last one. */
+    uint64_t pause_ms;   /* We choose none before then. */
+    uint64_t seek_ms;    /* We ask no peer for its fitness before then. */
 };
 
 /* The pulls from all peers: pull.c. */

@@ -14,7 +14,6 @@ enum {
     SEEK_PAUSE_MS = 200,
     SEEK_CALM_MS = 1000, /* The same on a line that has room. */
     ASKED_MAX = 12,      /* A node whose line has room asks no more peers. */
-    COPY_OVERHEAD = 320, /* What a push adds to its events on the line. */
     SLACK_MS = 10,       /* To gain less is not worth watching a forwarder. */
     /* With so many copies, even a line on which the gauge has found no limit may be slow. */
     MANY_COPIES = 32,

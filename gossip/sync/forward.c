@@ -33,6 +33,7 @@ enum {
      * has confirmed them. Otherwise it has been away. */
     LEFT_OUT_EVENTS = 16,
     LEFT_OUT_MS = 15000,
+    SHORT_RING = 8, /* Among so few peers, checks soon carry an event all the way round. */
     /* When a line is found to be narrow, about this many seconds of events already wait for it. */
     BACKLOG_SECONDS = 4,
 };
@@ -141,14 +142,15 @@ static unsigned strikes_allowed(const struct gossip_node *node)
     return strikes << least(failures - failures_allowed(node), PAUSE_DOUBLINGS);
 }
 
+/* Ends the work of a forwarder that has not brought the events to all, and finds them another way.
+ */
 static void replace(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
-    struct peer *peer = forwarding->forwarder;
     uint64_t failures = ++forwarding->failures;
     uint64_t allowed = failures_allowed(node);
 
-    candidates_bar(node, peer);
+    forwarding->good_ticks = 0;
     if (failures >= allowed && (node->options.flags & GOSSIP_SINGLE_COPY) == 0)
         forwarding->pause_ms =
             node->now_ms + (PAUSE_FIRST_MS << least(failures - allowed, PAUSE_DOUBLINGS));
@@ -162,6 +164,13 @@ static void replace(struct gossip_node *node)
     }
     forwarding->is_released = choose(node) && failures >= allowed;
     hand_on(node);
+}
+
+/* The same for one that is surely at fault. */
+static void depose(struct gossip_node *node)
+{
+    candidates_bar(node, node->forwarding.forwarder);
+    replace(node);
 }
 
 bool forward_may_be_light(const struct gossip_node *node, uint64_t bytes)
@@ -188,7 +197,7 @@ bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uin
     }
     if (forwarding->state != FORWARDING_DIRECT &&
         !candidates_may_forward(node, forwarding->forwarder))
-        replace(node);
+        depose(node);
     if (forwarding->state == FORWARDING_DIRECT) {
         forwarding->author = author;
         forwarding->handed = forwarding->confirmed = first - 1;
@@ -294,29 +303,8 @@ static void hear_forwarder(struct gossip_node *node, uint64_t have)
         peer_want_exchange(&node->peers, node->forwarding.forwarder);
 }
 
-static void hear_monitor(struct gossip_node *node, uint64_t have)
-{
-    struct forwarding *forwarding = &node->forwarding;
-    struct forward_watch *watch = &forwarding->watch;
-
-    watch->awaits_monitor = false;
-    watch->monitor_misses = 0;
-    if (have < watch->checked) {
-        watch->monitor_strikes++;
-        return;
-    }
-    watch->monitor_strikes = 0;
-    watch->confirmed_ms = node->now_ms;
-    watch->left_out = NULL;
-    forwarding->confirmed = watch->checked;
-    forwarding->is_released = false;
-    if (++watch->good_ticks >= PROVEN_TICKS)
-        forwarding->failures = 0;
-    if (forwarding->confirmed == forwarding->handed)
-        forwarding->state = FORWARDING_IDLE;
-}
-
-/* Begins an exchange with one more peer that relies on the forwarder, which cannot foresee which.
+/* Begins an exchange with one more peer that relies on the forwarder. The choice is random, so the
+ * forwarder cannot foresee it.
  */
 static void ask_another(struct gossip_node *node)
 {
@@ -334,6 +322,33 @@ static void ask_another(struct gossip_node *node)
     }
 }
 
+static void hear_monitor(struct gossip_node *node, uint64_t have)
+{
+    struct forwarding *forwarding = &node->forwarding;
+    struct forward_watch *watch = &forwarding->watch;
+
+    watch->awaits_monitor = false;
+    watch->monitor_misses = 0;
+    if (have < watch->checked) {
+        watch->monitor_strikes++;
+        return;
+    }
+    watch->monitor_strikes = 0;
+    watch->confirmed_ms = node->now_ms;
+    watch->left_out = NULL;
+    forwarding->confirmed = watch->checked;
+    forwarding->is_released = false;
+    if (++forwarding->good_ticks >= PROVEN_TICKS)
+        forwarding->failures = 0;
+    if (forwarding->confirmed == forwarding->handed)
+        forwarding->state = FORWARDING_IDLE;
+    /* Our check of the next peer in the ring (light.h) would ask one of the same two. */
+    if (forwarding->is_light && node->peers.met_count > SHORT_RING &&
+        (node->turns.watched == forwarding->monitor->number ||
+         node->turns.watched == forwarding->forwarder->number))
+        ask_another(node);
+}
+
 void forward_note_lack(struct gossip_node *node, const struct peer *peer, uint32_t author,
                        uint64_t have)
 {
@@ -346,14 +361,16 @@ void forward_note_lack(struct gossip_node *node, const struct peer *peer, uint32
         return;
     if (have >= forwarding->confirmed || forwarding->confirmed - have > LEFT_OUT_EVENTS)
         return;
-    /* What the peer has said within a round trip may be older than what the monitor has said. */
-    if (watch->confirmed_ms == 0 || passed_ms < peer->near_ms || passed_ms > LEFT_OUT_MS)
+    /* The word of a peer that is farther away than the monitor may be older than the monitor's. */
+    if (watch->confirmed_ms == 0 || passed_ms > LEFT_OUT_MS ||
+        passed_ms + forwarding->monitor->near_ms < peer->near_ms)
         return;
     if (watch->left_out == NULL) {
         watch->left_out = peer;
         ask_another(node);
         return;
     }
+    /* The two may also have had an outage, or lie. So the forwarder may be chosen again. */
     forwarding->confirmed = have;
     replace(node);
 }
@@ -385,7 +402,7 @@ static void judge(struct gossip_node *node)
     if (watch->forwarder_strikes < strikes_max && watch->monitor_strikes < strikes_max &&
         forwarding->monitor != NULL && candidates_may_forward(node, forwarding->forwarder))
         return;
-    replace(node);
+    depose(node);
 }
 
 static int tick(struct gossip_node *node)

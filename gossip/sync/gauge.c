@@ -18,12 +18,10 @@ enum {
     FIRST_PAUSE_MS = 3000, /* The first meetings are over then. It doubles with each lost train. */
     TRAINS_MAX = 5,
     DELAYS_MAX = 8,
-    /* A line may change. A node that has events measures it again after the first time; one that
-     * tells a limit to the peers of a transfer after the second; and one that has sent a hundred
-     * trains' worth after the third. */
+    /* A line may change, so a node that has events measures it again after this time. */
     OLD_MS = 3600000,
-    TOLD_OLD_MS = 600000,
-    BUSY_OLD_MS = 120000,
+    TOLD_OLD_MS = 600000, /* The same if it tells a limit to the peers of a transfer. */
+    BUSY_OLD_MS = 120000, /* The same if it has sent a hundred trains' worth. */
     BUSY_BYTES = 100 * BALLAST_BYTES,
 };
 

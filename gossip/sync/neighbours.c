@@ -113,7 +113,7 @@ static bool has_use(const struct gossip_node *node, const struct spread_peer *pe
 {
     bool hears_all = true;
 
-    if (peer->is_informed)
+    if (peer->relies_on_reports)
         return true;
     for (size_t i = 0; i < listed_count(node); i++) {
         const struct peer *other = listed(node, i);
@@ -163,7 +163,7 @@ void neighbours_note_report(const struct gossip_node *node, struct peer *asker,
     /* The asker may just have been quicker than we to notice a death, or be a leaf of a star. */
     if (member->state == GOSSIP_PEER_ALIVE && member->presence.missed == 0 &&
         !neighbours_is_remote(node, asker))
-        asker->spread.is_informed = true;
+        asker->spread.relies_on_reports = true;
 }
 
 int neighbours_send(struct gossip_node *node, uint32_t number, const struct wire_spread *spread)

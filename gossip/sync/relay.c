@@ -15,6 +15,7 @@ enum {
     /* Each group gets a spare relay, because we notice a dead one only after a while. */
     RELAYS_WANTED = 2,
     ASKED_AT_MOST = 3,
+    RELAYED_TRIPS = 4,        /* About what relays take, with the time on their own lines. */
     RELAY_RATE = 1000000 / 8, /* A narrower line is a relay only for one that is about as narrow. */
 };
 
@@ -97,6 +98,19 @@ static size_t count_groups(const struct gossip_node *node, uint32_t left_out,
         ret_groups->relays[group_of(node, peer)] += is_relay(node, peer);
     }
     return alive;
+}
+
+bool relay_is_quicker(const struct gossip_node *node, uint64_t bytes)
+{
+    uint64_t rate = uplink_rate(node);
+    struct groups groups;
+    size_t spared = 0;
+
+    if (rate == 0 || rate == RATE_WIDE || count_groups(node, NO_PEER, &groups) <= PUSHED_TO_ALL)
+        return false;
+    for (size_t i = 0; i < RELAY_GROUPS; i++)
+        spared += groups.relays[i] > 0 ? groups.alive[i] - 1 : 0;
+    return spared * (bytes + COPY_OVERHEAD) * 1000 / rate > RELAYED_TRIPS * uplink_trip_ms(node);
 }
 
 int relay_seek(struct gossip_node *node)

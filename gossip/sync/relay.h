@@ -33,6 +33,9 @@ enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t peer,
 enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t peer,
                                         struct reader message, int *ret_error);
 
+/* Whether relays would bring events of this size to all sooner than our line carries the copies. */
+bool relay_is_quicker(const struct gossip_node *node, uint64_t bytes);
+
 /* If many peers are alive, asks peers to be relays in groups that have too few. Returns 1 if it has
  * asked any, 0 if not, or an error: NOMEM. */
 int relay_seek(struct gossip_node *node);

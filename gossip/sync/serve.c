@@ -378,8 +378,8 @@ static int make_offers(struct gossip_node *node, uint32_t peer, const struct wir
     return error;
 }
 
-/* If the flows are full of what the line has not yet shown that it can carry, it may be narrow
- * although we have not found that yet. */
+/* Full flows may mean a narrow line that we have not found yet. A burst is then safe only if the
+ * line has carried a whole run in a second. */
 static bool has_room_for_burst(const struct gossip_node *node)
 {
     return !uplink_is_narrow(node) &&

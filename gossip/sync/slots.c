@@ -21,7 +21,7 @@ enum {
     IDLE_MS = 15000,
 };
 
-/* Whether all others wait for the events that peer gets from us as they are written. */
+/* Whether peer gets our new events first, so that all others depend on it. */
 static bool is_fed(const struct gossip_node *node, const struct peer *peer)
 {
     if (node_forwarder(node) != NULL)
@@ -35,7 +35,7 @@ bool slots_admit_push(struct gossip_node *node, const struct peer *peer, const u
     struct slots *slots = &node->slots;
     bool is_pulled;
 
-    if (slots->fed_ms != node->now_ms) {
+    if (slots->fed == NULL || slots->fed_ms != node->now_ms) {
         slots->fed = peer;
         slots->fed_ms = node->now_ms;
     }
@@ -196,7 +196,7 @@ static void wind_up(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->flow != NULL && !is_fed(node, peer))
+        if (peer->flow != NULL && peer != node_forwarder(node))
             peer->flow->rest_count = 0;
     }
 }

@@ -272,8 +272,9 @@ static struct light_copy choose_copy(struct gossip_node *node, const struct auth
                                                                      : copy;
 }
 
-/* Whether a light push would reach all peers as it should. Older ones pass it on as relays. */
-static bool may_skip_relays(const struct gossip_node *node)
+/* Whether a light push of this size would reach all peers as it should, and soon. Older ones pass
+ * it on as relays. */
+static bool may_skip_relays(const struct gossip_node *node, uint64_t bytes)
 {
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
@@ -282,7 +283,7 @@ static bool may_skip_relays(const struct gossip_node *node)
             !peer_can(peer, CAN_TAKE_LIGHT_PUSHES))
             return false;
     }
-    return true;
+    return !relay_is_quicker(node, bytes);
 }
 
 /* Pushes the events of an author from first on as light ones, which need no relays. */
@@ -394,7 +395,8 @@ static int push_own(struct gossip_node *node, bool may_wait)
     }
     is_light = may_wait && (is_forwarded ? node->forwarding.is_light
                                          : forward_may_be_light(node, gathered->bytes) &&
-                                               !uplink_is_narrow(node) && may_skip_relays(node));
+                                               !uplink_is_narrow(node) &&
+                                               may_skip_relays(node, gathered->bytes));
     gathered->first = 0;
     gathered->bytes = 0;
     gathered->next_ms =
@@ -500,19 +502,18 @@ static int pass_on(struct gossip_node *node, uint32_t number)
     const struct author *author = node->authors.items[number];
     bool is_asked = author->source < node->peers.count &&
                     forwarder_is_asked(node, node->peers.items[author->source], number);
+    uint64_t bytes = bytes_in_batch(&node->batch, author);
 
     if (is_asked)
-        uplink_note_events(node, bytes_in_batch(&node->batch, author));
+        uplink_note_events(node, bytes);
     if (author->came_light && author->source < node->peers.count) {
-        if (!is_asked ||
-            (light_suits(node, bytes_in_batch(&node->batch, author)) && may_skip_relays(node)))
+        if (!is_asked || (light_suits(node, bytes) && may_skip_relays(node, bytes)))
             return push_light(node, number, author->saved + 1, is_asked ? TO_ALL : TO_THE_APART);
         node_wake(node);
     }
     if (!author->came_light)
         open_path_to_writer(node, author);
-    if (node->pulls.pulled_ms == node->now_ms &&
-        light_suits(node, bytes_in_batch(&node->batch, author)))
+    if (node->pulls.pulled_ms == node->now_ms && light_suits(node, bytes))
         light_note_missed(node, author->source);
     return push_author(node, number, author->saved + 1, PUSH_MAX, is_asked ? TO_ALL : TO_THE_APART);
 }

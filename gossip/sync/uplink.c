@@ -119,9 +119,11 @@ void uplink_note_gauged(struct gossip_node *node, uint64_t rate)
 bool uplink_is_below_gauge(const struct gossip_node *node)
 {
     const struct uplink *uplink = &node->uplink;
+    uint64_t rate_max = node->options.rate_max;
+    uint64_t rate = rate_max == 0 ? uplink->gauged_rate : least(rate_max, uplink->gauged_rate);
 
     return is_limited(uplink) && uplink->is_narrow && uplink->is_full &&
-           uplink_narrow_ms(node) >= 2 * SECOND_MS && acked_lately(node) < uplink->gauged_rate / 4;
+           uplink_narrow_ms(node) >= 2 * SECOND_MS && acked_lately(node) < rate / 4;
 }
 
 /* The rate of the line itself, without the limit that the user has set. */
@@ -144,16 +146,20 @@ uint64_t uplink_rate(const struct gossip_node *node)
                                                                                    : rate;
 }
 
-uint64_t uplink_guess(const struct gossip_node *node)
+/* Returns rate, or a guess if that is 0. */
+static uint64_t or_guess(const struct gossip_node *node, uint64_t rate)
 {
-    uint64_t rate = uplink_rate(node);
-
     if (rate != 0)
         return rate;
     /* Few lines with a shorter round trip are slow, and few nodes that others are told to join. */
     if (uplink_trip_ms(node) <= RTT_UNKNOWN_MS || presence_find_join(node) == NO_PEER)
         return RATE_WIDE;
     return (uint64_t)FIRST_TRIP_BYTES * SECOND_MS / uplink_trip_ms(node);
+}
+
+uint64_t uplink_guess(const struct gossip_node *node)
+{
+    return or_guess(node, uplink_rate(node));
 }
 
 uint64_t uplink_acked(const struct gossip_node *node)
@@ -471,7 +477,7 @@ uint64_t uplink_trip_ms(const struct gossip_node *node)
 
 uint64_t uplink_slow_ms(const struct gossip_node *node, uint64_t bytes)
 {
-    uint64_t rate = uplink_guess(node);
+    uint64_t rate = or_guess(node, line_rate(node)); /* rate_max limits only events. */
 
     return rate >= CONTROL_RATE ? 0 : bytes * SECOND_MS / rate;
 }

@@ -38,6 +38,9 @@ enum { RATE_WIDE = INT32_MAX };
  * from about 3 Mbit/s on, so greater rates order nobody. */
 enum { UNLIMITED_RATE = 4000000 / 8 };
 
+/* What a push adds to its events on the line. */
+enum { COPY_OVERHEAD = 320 };
+
 /* Events that fit two datagrams together are small. */
 enum { SMALL_BYTES = 2048 };
 

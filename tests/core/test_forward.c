@@ -59,6 +59,63 @@ GUARD(peer_that_fails_is_passed_over_for_ever_longer_times)
     }
 }
 
+/* n1 hands an event to n2, which passes it on, and the monitor confirms it. */
+static void forward_one(void)
+{
+    struct gossip_node *others[] = {n3, n4};
+
+    put(n1, NULL);
+    assert_ptr_equal(node_forwarder(n1), peer_of(n1, n2));
+    carry(n1, n2, MESSAGE_LIGHT_PASS);
+    commit(n2);
+    carry(n2, n1, MESSAGE_ACK);
+    pass(n1, forward_deadline(n1) - n1->now_ms);
+    OK(forward_time(n1));
+    for (size_t i = 0; i < 2; i++) {
+        carry(n2, others[i], MESSAGE_LIGHT_PUSH);
+        commit(others[i]);
+        if (n1->forwarding.monitor == peer_of(n1, others[i])) {
+            carry(n1, others[i], MESSAGE_FORWARD);
+            carry(others[i], n1, MESSAGE_FORWARD);
+        }
+    }
+    assert_int_equal(n1->forwarding.state, FORWARDING_IDLE);
+    lose_mail();
+}
+
+GUARD(only_two_peers_that_have_just_been_left_out_end_the_forwarding)
+{
+    enum { LEFT_OUT, ONE_PEER, TOO_SOON, TOO_LATE, HAVE_ALL, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint64_t have;
+
+        halt_with_office();
+        forward_one();
+        have = n1->forwarding.confirmed - (why != HAVE_ALL);
+        peer_of(n1, n3)->near_ms = peer_of(n1, n4)->near_ms = 2 * FAR_MS;
+        n1->forwarding.monitor->near_ms = FAR_MS;
+        pass(n1, why == TOO_SOON ? 1 : why == TOO_LATE ? STORY_MINUTE_MS : STORY_SECOND_MS);
+        forward_note_lack(n1, peer_of(n1, n3), n1->self, have);
+        forward_note_lack(n1, peer_of(n1, why == ONE_PEER ? n3 : n4), n1->self, have);
+        assert_int_equal(forward_take_failed(n1), why == LEFT_OUT ? have + 1 : 0);
+        assert_int_equal(peer_of(n1, n2)->forward.barred_ms, 0);
+    }
+}
+
+/* Else outages of other peers would add up over weeks, and so would the pauses. */
+GUARD(good_work_on_single_events_ends_a_row_of_failures)
+{
+    halt_with_office();
+    n1->forwarding.failures = 1;
+    n1->forwarding.good_ticks = 8;
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(n1->forwarding.failures, 1);
+        forward_one();
+    }
+    assert_int_equal(n1->forwarding.failures, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -66,6 +123,8 @@ int main(void)
         GUARD_TEST(peer_with_the_same_line_is_no_forwarder),
         GUARD_TEST(forwarder_that_keeps_an_event_is_left_within_five_seconds),
         GUARD_TEST(peer_that_fails_is_passed_over_for_ever_longer_times),
+        GUARD_TEST(only_two_peers_that_have_just_been_left_out_end_the_forwarding),
+        GUARD_TEST(good_work_on_single_events_ends_a_row_of_failures),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

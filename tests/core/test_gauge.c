@@ -95,6 +95,38 @@ GUARD(peer_with_ballast_cannot_time_the_train)
     assert_int_equal(n1->gauge.answers[GAUGE_HEAD].count, 0);
 }
 
+/* The line of n1 has been full for a while, and has carried so many bytes in the last second. */
+static void fill_line(uint64_t acked)
+{
+    n1->uplink.is_narrow = n1->uplink.is_full = true;
+    n1->uplink.found_ms = n1->uplink.needed_ms = n1->now_ms;
+    n1->uplink.trial_ms = UINT64_MAX;
+    pass(n1, 5 * STORY_SECOND_MS);
+    n1->uplink.acked = (struct second){.begun_ms = n1->now_ms, .bytes = acked};
+}
+
+GUARD(rate_is_dropped_at_most_once_in_two_minutes)
+{
+    halt_far();
+    for (int i = 0; i < 3; i++) {
+        uplink_note_gauged(n1, 100 * NARROW_RATE);
+        fill_line(NARROW_RATE);
+        pass(n1, i == 2 ? 2 * STORY_MINUTE_MS : 0);
+        gauge_review(n1, peer_of(n1, n2));
+        assert_int_equal(n1->uplink.gauged_rate == 0, i != 1);
+    }
+}
+
+GUARD(limit_of_the_user_is_no_narrow_line)
+{
+    halt_far();
+    n1->options.rate_max = NARROW_RATE;
+    uplink_note_gauged(n1, 100 * NARROW_RATE);
+    fill_line(NARROW_RATE);
+    assert_false(uplink_is_below_gauge(n1));
+    assert_int_equal(uplink_slow_ms(n1, NARROW_RATE), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -103,6 +135,8 @@ int main(void)
         GUARD_TEST(limit_that_a_transfer_relies_on_is_measured_again),
         GUARD_TEST(near_and_old_peers_get_no_train),
         GUARD_TEST(peer_with_ballast_cannot_time_the_train),
+        GUARD_TEST(rate_is_dropped_at_most_once_in_two_minutes),
+        GUARD_TEST(limit_of_the_user_is_no_narrow_line),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

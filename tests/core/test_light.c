@@ -111,6 +111,35 @@ GUARD(event_wakes_a_node_whose_metrics_are_read)
     }
 }
 
+GUARD(observer_asks_twice_as_many_peers_until_they_show_that_they_are_awake)
+{
+    for (int are_awake = 0; is_case(are_awake, 2); are_awake++) {
+        halt_far();
+        n1->lasting.start.wants_receipts = false;
+        pace_note_event(n1, true);
+        pace_note_observer(n1);
+        assert_true(pace_take_rousing(n1));
+        assert_false(pace_take_rousing(n1));
+        for (int i = 0; i < 2 * are_awake; i++)
+            pace_note_asked(n1);
+        assert_int_equal(pace_fanout(n1), are_awake ? 1 : 2);
+        pass(n1, 4 * n1->options.period_ms);
+        assert_int_equal(pace_fanout(n1), 1);
+    }
+}
+
+GUARD(node_stays_observed_between_rare_looks)
+{
+    halt_far();
+    n1->lasting.start.wants_receipts = false;
+    for (int looks = 1; looks <= 2; looks++) {
+        pace_note_observer(n1);
+        pass(n1, 30 * STORY_MINUTE_MS);
+        pace_note_event(n1, true);
+        assert_int_equal(n1->pace.woken_ms == n1->now_ms, looks == 2);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +150,8 @@ int main(void)
         GUARD_TEST(each_push_plans_a_check_also_with_a_long_period),
         GUARD_TEST(peer_may_lack_only_the_newest_event_of_a_steady_writer),
         GUARD_TEST(event_wakes_a_node_whose_metrics_are_read),
+        GUARD_TEST(observer_asks_twice_as_many_peers_until_they_show_that_they_are_awake),
+        GUARD_TEST(node_stays_observed_between_rare_looks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

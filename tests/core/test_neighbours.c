@@ -65,18 +65,26 @@ GUARD(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it)
 
 GUARD(peer_that_relies_on_our_reports_is_told_of_a_loss)
 {
-    for (int relies = 0; is_case(relies, 2); relies++) {
+    enum { RELIES, HAS_NOT_ASKED, WAS_QUICKER, IS_LEAF, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *asker;
+
         halt(4);
+        asker = peer_of(n1, n2);
         note_list(1000, 1);
-        peer_of(n1, n2)->spread.told = 0;
-        peer_of(n1, n2)->spread.is_informed = false;
-        if (relies)
-            neighbours_note_report(n1, peer_of(n1, n2), peer_of(n1, n3));
+        if (why == IS_LEAF)
+            asker->spread = (struct spread_peer){.ids = asker->spread.ids, .hears_only = true};
+        asker->spread.told = 0;
+        asker->spread.relies_on_reports = false;
+        peer_of(n1, n3)->presence.missed = why == WAS_QUICKER;
+        if (why != HAS_NOT_ASKED)
+            neighbours_note_report(n1, asker, peer_of(n1, n3));
         peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
         node_hearing_changed(n1);
         pass(n1, 2 * STORY_SECOND_MS);
         OK(neighbours_time(n1));
-        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), relies);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), why == RELIES);
     }
 }
 

@@ -657,8 +657,10 @@ static void late_gateway_does_not_take_a_slot(struct story *story)
 
     site_write_offline(world, 20, 40000);
     story_unlink(world, SITE, gateway);
-    while (uplink_acked(core_of(world, SITE)) < 400000)
+    for (unsigned seconds = 0; uplink_acked(core_of(world, SITE)) < 400000; seconds++) {
+        assert_in_range(seconds, 0, 120);
         world_run(world, STORY_SECOND_MS);
+    }
     story_link(world, SITE, gateway);
     world_stop(world, gateway);
     world_start(world, gateway);

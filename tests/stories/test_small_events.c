@@ -13,10 +13,12 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/library/service.h"
 #include "gossip/state/state.h"
+#include "gossip/sync/uplink.h"
 #include "tests/campaign/site.h"
 
 enum {
     NODES = 15,
+    MANY = 41,
     OFFICE = 0,
     WRITER = NODES - 1,
     PAYLOAD_SIZE = 200,
@@ -49,6 +51,7 @@ static struct world *begin(struct story *story, const struct virtual_access *lin
     for (unsigned i = 0; i < NODES && story->seed % 2 == 1; i++)
         world_gossip(world, i)->node->options.flags |= GOSSIP_ASK_VERSIONS;
     world_run(world, 15 * (uint64_t)STORY_MINUTE_MS);
+    uplink_note_gauged(world_gossip(world, WRITER)->node, line->up); /* Jitter can hide a limit. */
     story_tells(world, WRITER, "x");
     world_run(world, 5 * STORY_MINUTE_MS);
     return world;
@@ -132,7 +135,10 @@ static void forwarder_cannot_hold_an_event_back_on_adsl(struct story *story)
 
 static void forwarder_cannot_hold_an_event_back_on_2g(struct story *story)
 {
-    tell_of_cheats(story, &access_profiles[ACCESS_2G], 20 * STORY_SECOND_MS);
+    struct virtual_access line = access_profiles[ACCESS_2G];
+
+    line.loss_ppm = 0; /* Each pull that chance loses besides would add five seconds. */
+    tell_of_cheats(story, &line, 20 * STORY_SECOND_MS);
 }
 
 static void writer_dies_after_a_lost_push(struct story *story)
@@ -178,6 +184,37 @@ static void program_sees_its_peers_in_step_again(struct story *story)
     story_end(story);
 }
 
+static bool count_large(void *context, unsigned from, unsigned to,
+                        const struct gossip_datagram *datagram)
+{
+    (void)to;
+    *(unsigned *)context += from == MANY - 1 && datagram->size > 1000;
+    return false;
+}
+
+/* The first event names forty authors. Without a forwarder, its copies would take over a second. */
+static void many_equal_shops_use_relays(struct story *story)
+{
+    static const char payload[PAYLOAD_SIZE];
+    struct world *world = story_begin_with(story, MANY, &(struct world_options){0});
+    struct gossip_node *writer;
+    unsigned copies = 0;
+
+    site_connect(world, &adsl, &adsl);
+    world_run(world, 15 * (uint64_t)STORY_MINUTE_MS);
+    writer = world_gossip(world, MANY - 1)->node;
+    writer->forwarding.pause_ms = UINT64_MAX;
+    for (size_t i = 0; i < writer->peers.count; i++)
+        writer->peers.items[i]->holdings.version = writer->receipts.version;
+    world_set_tap(world, count_large, &copies);
+    assert_true(world_publish(world, MANY - 1, payload, sizeof(payload)));
+    world_run(world, 2 * STORY_SECOND_MS);
+    world_set_tap(world, NULL, NULL);
+    assert_in_range(copies, 3, MANY / 2);
+    story_end(story);
+}
+
+SMALL_STORY(many_equal_shops_use_relays, 2)
 SMALL_STORY(forwarder_cannot_hold_an_event_back_on_adsl, 4)
 SMALL_STORY(forwarder_cannot_hold_an_event_back_on_2g, 4)
 SMALL_STORY(writer_dies_after_a_lost_push, 5)
@@ -188,6 +225,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY_TEST(forwarder_cannot_hold_an_event_back_on_adsl),
         STORY_TEST(forwarder_cannot_hold_an_event_back_on_2g),
+        STORY_TEST(many_equal_shops_use_relays),
         STORY_TEST(writer_dies_after_a_lost_push),
         STORY_TEST(program_sees_its_peers_in_step_again),
     };
