@@ -437,6 +437,9 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         pace_note_asked(node);
         *ret_error = answer(node, number, digest, &opening);
         readiness_note_opening(node, peer, &opening);
+        /* A far peer may rely on us as its gateway, and we rarely begin an exchange with it. */
+        if (*ret_error >= 0 && peer_is_far(peer))
+            *ret_error = neighbours_tell_again(node, number);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (digest->step == STEP_ANSWER) {

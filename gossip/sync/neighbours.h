@@ -48,8 +48,8 @@ void neighbours_note_report(const struct gossip_node *node, struct peer *asker,
  * shows whether they have arrived: soon, or at once if the peer was silent for long. */
 void neighbours_plan_check(struct gossip_node *node, struct peer *peer);
 
-/* An exchange with peer begins. Tells the peer again whom we hear, if that is still to be repeated.
- * NOMEM. */
+/* An exchange with peer begins, or a far peer has begun one. Tells the peer again whom we hear, if
+ * that is still to be repeated. NOMEM. */
 int neighbours_tell_again(struct gossip_node *node, uint32_t peer);
 
 /* A peer has become alive. The peers that were told that we miss some node get the new list with

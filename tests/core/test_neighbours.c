@@ -2,6 +2,7 @@
  * (halted.h). */
 #include "gossip/members/presence.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/exchange.h"
 #include "gossip/sync/neighbours.h"
 #include "tests/core/halted.h"
 
@@ -88,6 +89,23 @@ GUARD(peer_that_relies_on_our_reports_is_told_of_a_loss)
     }
 }
 
+GUARD(far_peer_that_begins_an_exchange_gets_the_list_again)
+{
+    for (int is_far = 0; is_case(is_far, 2); is_far++) {
+        halt(3);
+        peer_of(n1, n2)->near_ms = is_far ? 100 : 1;
+        peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        node_hearing_changed(n1);
+        pass(n1, 2 * STORY_SECOND_MS);
+        OK(neighbours_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), 1);
+        lose_mail();
+        OK(exchange_begin(n2, peer_of(n2, n1)->number));
+        assert_int_equal(carry(n2, n1, MESSAGE_DIGEST), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), is_far);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -96,6 +114,7 @@ int main(void)
         GUARD_TEST(quiet_node_that_a_peer_misses_is_asked_at_once),
         GUARD_TEST(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it),
         GUARD_TEST(peer_that_relies_on_our_reports_is_told_of_a_loss),
+        GUARD_TEST(far_peer_that_begins_an_exchange_gets_the_list_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

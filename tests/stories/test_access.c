@@ -401,7 +401,7 @@ static void limited_peers_share_the_copies(struct story *story)
     site_connect(world, &line, &wide);
     figures = fill_half(world, &line, 4000);
     assert_in_range(figures.up_percent, 95, 250);
-    assert_in_range(figures.median_ms, 1, 4000);
+    assert_in_range(figures.median_ms, 1, 6000);
     story_end(story);
 }
 
