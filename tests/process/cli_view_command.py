@@ -86,7 +86,8 @@ class ViewCommandTest(SidecarFixture):
 
     def test_signal_reaches_the_program(self):
         self.up()
-        view = self.follow("trap 'echo ended; exit' TERM; echo runs; sleep 600 & wait")
+        # The child says that it runs, or it could start after the signal and keep the pipe open.
+        view = self.follow("trap 'echo ended; exit' TERM; sh -c 'echo runs; exec sleep 600' & wait")
         self.assertEqual(view.stdout.readline(), "runs\n")
         view.terminate()
         self.assertEqual((view.communicate(timeout=PATIENCE)[0], view.returncode), ("ended\n", OK))
