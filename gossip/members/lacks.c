@@ -67,11 +67,14 @@ static void note_waiting(const struct gossip_node *node, const struct peer *peer
 {
     uint64_t turn_ms = lack->moved_ms + periods(node, peer, STUCK_AT_LAST_PERIODS - STUCK_PERIODS);
     uint64_t from_ms = most(lack->moved_ms, least(others_ms, turn_ms));
+    /* Our own pause makes the round trip leap. Periods that are stretched by it would count for far
+     * more once the leap is forgotten. */
+    uint64_t gap_ms = peer->leap_ms != 0 ? GAP_PERIODS * (uint64_t)node->options.period_ms
+                                         : periods(node, peer, GAP_PERIODS);
 
     if (from_ms >= lack->seen_ms)
         lack->waited_ms = 0;
-    lack->waited_ms +=
-        least(node->now_ms - most(from_ms, lack->seen_ms), periods(node, peer, GAP_PERIODS));
+    lack->waited_ms += least(node->now_ms - most(from_ms, lack->seen_ms), gap_ms);
     lack->seen_ms = node->now_ms;
 }
 
