@@ -142,8 +142,7 @@ static unsigned strikes_allowed(const struct gossip_node *node)
     return strikes << least(failures - failures_allowed(node), PAUSE_DOUBLINGS);
 }
 
-/* Ends the work of a forwarder that has not brought the events to all, and finds them another way.
- */
+/* Ends the work of a forwarder that has not reached all peers. The events then go another way. */
 static void replace(struct gossip_node *node)
 {
     struct forwarding *forwarding = &node->forwarding;
