@@ -25,6 +25,7 @@ IS_FIRST = VERSION == "0.1.0"
 IS_BEFORE_THIRD = VERSION in ("0.1.0", "0.2.0")
 IS_BEFORE_FOURTH = IS_BEFORE_THIRD or VERSION == "0.3.0"
 IS_BEFORE_FIFTH = IS_BEFORE_FOURTH or VERSION == "0.4.0"
+IS_BEFORE_SEVENTH = IS_BEFORE_FIFTH or VERSION in ("0.5.0", "0.6.0")
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
 from fixture import GOSSIP, NO, OK, OWN_ADDRESS, CommandFixture, Connection, gossip, wait_until  # pylint: disable=wrong-import-position
@@ -481,7 +482,8 @@ class LightPushTest(TogetherFixture):
             self.assert_agree(members, clock)
         for member in members[:-1]:
             counts = member.lines("status")[0]["datagrams"]
-            refused = counts["unsupported"] if member.command == RELEASE else counts["forged"] + counts["malformed"]
+            is_unaware = member.command == RELEASE and IS_BEFORE_SEVENTH
+            refused = counts["unsupported"] if is_unaware else counts["forged"] + counts["malformed"]
             self.assertGreater(refused, 0, (member.name, counts))
             member.stop()
             member.run("verify")
