@@ -158,6 +158,9 @@ class InstallServiceTest(CommandFixture):
         self.assertIn("the user gossip cannot run", self.install().stderr)
         self.assertFalse(os.path.exists("/usr/local/lib/systemd"))
         self.mock("setpriv", "exit 0")
+        os.rename("/usr/local/bin/gossip", "/usr/local/gossip@1")
+        os.symlink("../gossip@1", "/usr/local/bin/gossip")
+        self.assertIn("plain absolute path", self.install("/usr/local/gossip@1").stderr)
         self.assertEqual(self.install().returncode, 0)
 
         os.makedirs("/etc/systemd/system/multi-user.target.wants")
