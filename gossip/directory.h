@@ -64,13 +64,13 @@ struct gossip_directory_options {
  * Starts the node of the directory path; NULL for options: all defaults. An invited node tries
  * all addresses of its invitation while it does not hear its inviter. The call waits for the
  * system's resolver if one of those, or an address to join, is a name. For the names in an
- * invitation, each name server gets a second, unless the node depends on that name, or has musl.
- * *ret_directory is the caller's to close; until then no other process can use the directory. On
- * failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, where, and
- * what to do next. NOT_FOUND (no directory, key or store; a name without an address), PERMISSION
- * (also if others may use node.key), INVALID (options; node.key is not a key; store.db.rescued is
- * there), FORGED (node.key), LOCKED (the node runs already), and the errors of opening the store,
- * of gossip_udp_open() and of gossip_create().
+ * invitation, each name server gets a second, and a single one two, unless the node depends on that
+ * name, or has musl. *ret_directory is the caller's to close; until then no other process can use
+ * the directory. On failure ret_explanation (unless NULL; size bytes) tells in one line what is
+ * wrong, where, and what to do next. NOT_FOUND (no directory, key or store; a name without an
+ * address), PERMISSION (also if others may use node.key), INVALID (options; node.key is not a key;
+ * store.db.rescued is there), FORGED (node.key), LOCKED (the node runs already), and the errors of
+ * opening the store, of gossip_udp_open() and of gossip_create().
  */
 int gossip_directory_open(const char *path, const struct gossip_directory_options *options,
                           char *ret_explanation, size_t size,

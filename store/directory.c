@@ -342,35 +342,38 @@ static unsigned long first_form_only(const char *text, unsigned long options)
 }
 
 /* Nobody has asked for the host name in a plain invitation, so silent name servers must not hold up
- * each start for long. Each gets one second for one question, and the other forms of the name are
- * tried only if a server answers. The limits in _res belong to this thread. musl ignores them. */
+ * each start for long. Each gets one second for one question, and a single server gets two. The
+ * other forms of the name are tried only if a server answers. The limits in _res belong to this
+ * thread. musl ignores them. */
 static int resolve_briefly(struct opening *opening, const char *text,
                            struct gossip_address *ret_addresses)
 {
     struct gossip_time *time = gossip_system_time();
     uint64_t begun_ms = time->ops->monotonic_ms(time);
+    unsigned patience_ms;
     unsigned long options;
     int count;
     int seconds;
     int attempts;
 
-    if (opening->names_end_ms == 0)
-        opening->names_end_ms = begun_ms + WAY_PATIENCE_MS;
-    if (begun_ms >= opening->names_end_ms)
-        return 0;
     if ((_res.options & RES_INIT) == 0)
         (void)res_init(); /* After a failure the look-up fails too, or takes its usual time. */
+    patience_ms = _res.nscount > 1 ? WAY_PATIENCE_MS : 2 * WAY_PATIENCE_MS;
+    if (opening->names_end_ms == 0)
+        opening->names_end_ms = begun_ms + patience_ms;
+    if (begun_ms >= opening->names_end_ms)
+        return 0;
     options = _res.options;
     seconds = _res.retrans;
     attempts = _res.retry;
-    _res.retrans = WAY_PATIENCE_MS / 1000;
+    _res.retrans = (int)patience_ms / 1000;
     _res.retry = 1;
     _res.options = first_form_only(text, options);
     count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
     _res.options = options;
-    /* If that took less than a second for each server, one of them has answered. */
+    /* If that took less than the time of all servers, one of them has answered. */
     if (count <= 0 && time->ops->monotonic_ms(time) - begun_ms + WAY_PATIENCE_MS / 10 <
-                          most((uint64_t)_res.nscount, 1) * WAY_PATIENCE_MS)
+                          most((uint64_t)_res.nscount, 1) * patience_ms)
         count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
     _res.retrans = seconds;
     _res.retry = attempts;

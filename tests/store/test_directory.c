@@ -529,6 +529,8 @@ static void test_silent_name_server_is_asked_once(void **state)
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof(address);
     int server = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    struct gossip_time *time = gossip_system_time();
+    uint64_t begun_ms = time->ops->monotonic_ms(time);
     unsigned questions = 0;
     char question[512];
 
@@ -557,6 +559,8 @@ static void test_silent_name_server_is_asked_once(void **state)
         skip();
     }
     assert_in_range(questions, 1, 2); /* For IPv4 and for IPv6. */
+    /* An answer over 2G would still have counted. A busy machine only makes this longer. */
+    assert_true(time->ops->monotonic_ms(time) - begun_ms >= 1900);
 }
 
 int main(int argc, char **argv)
