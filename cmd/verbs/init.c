@@ -83,6 +83,14 @@ static enum exit_code make_parents(const struct command_line *line)
     return EXIT_OK;
 }
 
+static bool has_file(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s/%s", directory, name);
+    return access(path, F_OK) == 0;
+}
+
 static enum exit_code tell(const struct new_node *node, bool json)
 {
     const struct directory *directory = &node->directory;
@@ -112,6 +120,12 @@ static enum exit_code tell(const struct new_node *node, bool json)
                        "%s admits other nodes: keep it secret, and keep a copy off this machine\n",
                        cluster_path);
     }
+    /* Whoever has emptied the directory to wipe a device must learn that data is left. */
+    if (has_file(directory->path, DIRECTORY_STORE EARLIER_ENDING))
+        complain("%s: %s/" DIRECTORY_STORE EARLIER_ENDING
+                 " has all data of an earlier node, which saved it when its files were deleted; "
+                 "remove it if you do not need it",
+                 node->verb, directory->path);
     free(cluster_path);
     return output_print(&text);
 }
@@ -226,14 +240,6 @@ static enum exit_code replace_removed(struct new_node *node, const struct gossip
     if (error == GOSSIP_OK)
         error = guest_replace_key(&node->directory, node->identity, "cannot write the new key to");
     return exit_for(error);
-}
-
-static bool has_file(const char *directory, const char *name)
-{
-    char path[PATH_MAX];
-
-    snprintf(path, sizeof(path), "%s/%s", directory, name);
-    return access(path, F_OK) == 0;
 }
 
 /* Gives a stopped node that was removed a new key. For any other node, identity stays NULL. */

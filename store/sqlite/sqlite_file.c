@@ -88,7 +88,7 @@ int sqlite_file_check_rescued(struct file_system *files, const char *path,
 static int set_rescued_aside(struct sqlite_database *database)
 {
     char *from = file_beside(database->path, RESCUED_ENDING);
-    char *to = file_beside(database->path, RESCUED_ENDING ".earlier");
+    char *to = file_beside(database->path, EARLIER_ENDING);
     int error = GOSSIP_ERR_NOMEM;
 
     if (from != NULL && to != NULL && is_beside(database, RESCUED_ENDING, &error))

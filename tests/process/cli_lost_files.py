@@ -190,6 +190,15 @@ class LossTest(Fixture):
 
 
 class DirectoryTest(Fixture):
+    def test_init_names_the_copy_that_a_wipe_has_left(self):
+        node = self.start(self.written())
+        for path in Path(node.directory).iterdir():
+            path.unlink()
+        self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        result = gossip("init", "--dir", node.directory)
+        self.assertEqual(result.code, OK)
+        self.assertIn("store.db.rescued.earlier has all data of an earlier node", result.err)
+
     def test_a_new_node_in_an_emptied_directory_is_left_alone(self):
         directory, node = self.started_with_key()
         node.process.send_signal(signal.SIGSTOP)
