@@ -19,6 +19,9 @@ enum {
        run. */
     ONE_THREAD = 1 << 19,
     STREAM_BLOCK = 16384,
+    /* The library takes so much of a connection's memory for each argument of a query. */
+    ARGUMENT_MEMORY = 64,
+    FEW_ARGUMENTS = 32,
 };
 
 _Static_assert(CONNECTION_STREAM_ENDS == MHD_CONTENT_READER_END_OF_STREAM &&
@@ -66,6 +69,33 @@ static void notice(void *connections, struct MHD_Connection *handle, void **conn
         *connection = begin(connections, handle);
     else if (*connection)
         end(connections, *connection);
+}
+
+/* If the arguments of a query use up its memory, libmicrohttpd 0.9.75 sends no answer at all. So we
+ * answer before it reads them. An eighth of the memory is left for the headers. */
+static void *check_query(void *context, const char *target, struct MHD_Connection *handle)
+{
+    static const char answer[] =
+        "HTTP/1.1 414 URI Too Long\r\nConnection: close\r\nGossip-Exit: 2\r\n"
+        "Content-Type: application/json\r\nContent-Length: 83\r\n\r\n"
+        "{\"error\":\"the query has too many arguments; nothing was done\",\"hint\":\"send "
+        "fewer\"}\n";
+    const struct connections *connections = context;
+    struct connection *connection;
+    size_t count = 0;
+
+    for (const char *at = target; at && (at = strchr(at, '&')) != NULL; at++)
+        count++;
+    if (count < FEW_ARGUMENTS ||
+        strlen(target) + count * ARGUMENT_MEMORY <= connections->memory / 8 * 7)
+        return NULL;
+    connection =
+        MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    if (connection) {
+        (void)send(connection->descriptor, answer, sizeof(answer) - 1, MSG_NOSIGNAL);
+        connection_drop(connection);
+    }
+    return NULL;
 }
 
 static enum MHD_Result receive(void *context, struct MHD_Connection *handle, const char *path,
@@ -141,9 +171,10 @@ int connections_open(struct connections *connections)
         flags, 0, NULL, NULL, receive, connections, MHD_OPTION_EXTERNAL_LOGGER,
         connections->log ? log_daemon : NULL, connections->log, MHD_OPTION_NOTIFY_CONNECTION,
         notice, connections, MHD_OPTION_NOTIFY_COMPLETED, complete, connections,
-        MHD_OPTION_CONNECTION_LIMIT, rules->places + rules->extra + connections->lent_max,
-        MHD_OPTION_CONNECTION_TIMEOUT, connections->idle_seconds,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, connections->memory, MHD_OPTION_END);
+        MHD_OPTION_URI_LOG_CALLBACK, check_query, connections, MHD_OPTION_CONNECTION_LIMIT,
+        rules->places + rules->extra + connections->lent_max, MHD_OPTION_CONNECTION_TIMEOUT,
+        connections->idle_seconds, MHD_OPTION_CONNECTION_MEMORY_LIMIT, connections->memory,
+        MHD_OPTION_END);
     if (!connections->daemon)
         return GOSSIP_ERR_IO;
     connections->hangups =
