@@ -15,10 +15,12 @@ import sqlite3
 import subprocess
 import sys
 import threading
+import time
 import unittest
 from pathlib import Path
 
-from fixture import INPUT_OUTPUT, OK, PATIENCE, CommandFixture, Connection, gossip, wait_until
+from fixture import INPUT_OUTPUT, OK, PATIENCE, Connection, gossip, wait_until
+from sidecar import LINES, READER, WRITER, WRONG, SidecarFixture
 
 SYNCS = "fsync,fdatasync"
 
@@ -29,17 +31,17 @@ def ask(connection, method, target, body=None):
     return answer.status, answer.read()
 
 
-class Fixture(CommandFixture):
+class Fixture(SidecarFixture):
     def setUp(self):
         super().setUp()
-        self.n1 = self.init()
-        self.node = self.start(self.n1, "--keep", "20")
+        os.mkdir(self.path("writers"), 0o2750)
+        self.up("--keep", "20", "--writers", self.path("writers"))
         self.connection = self.connect()
         self.assertEqual(ask(self.connection, "PUT", "/v1/value?key=k", b"0")[0], 200)
         self.trace = Path(self.path("trace"))
 
-    def connect(self):
-        connection = Connection(self.n1)
+    def connect(self, directory=None):
+        connection = Connection(directory or self.n1)
         self.addCleanup(connection.close)
         return connection
 
@@ -173,6 +175,47 @@ class SlowDiskTest(Fixture):
                 is_over.set()
             for other in others:
                 other.result()
+
+
+class AfterTheSyncTest(Fixture):
+    """A request that comes during a sync fares as if it had come just after it."""
+
+    def send(self, token, method):
+        connection = SidecarFixture.connect(self)
+        connection.request(method, "/v1/value?key=k", headers={"Authorization": "Bearer " + token})
+        return connection
+
+    def keep_reading(self, seconds):
+        """Each get lets the node look at all its sockets and timers."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            self.assertEqual(ask(self.connection, "GET", "/v1/value?key=k"), (200, b"0"))
+
+    def test_the_lobby_turns_no_writer_away(self):
+        writers = [self.connect(self.path("writers")) for _ in range(250)]
+        with self.held_put(f"delay_enter={PATIENCE}s"):
+            for number, writer in enumerate(writers):
+                writer.request("PUT", f"/v1/value?key=k{number}", headers={"Connection": "close"})
+            self.keep_reading(4)  # Twice the lobby's patience.
+        self.assertEqual({writer.getresponse().status for writer in writers}, {200})
+
+    def test_the_new_file_of_tokens_judges(self):
+        with self.held_put(f"delay_enter={PATIENCE}s"):
+            sent = [self.send(WRONG, "PUT"), self.send(READER, "PUT")]
+            self.keep_reading(0.02)
+            self.write_tokens(LINES.replace(f"{READER} read", f"{WRONG} write"))
+            sent += [self.send(token, method) for method in ("GET", "PUT") for token in (WRONG, READER)]
+            self.keep_reading(0.02)
+        self.assertEqual([connection.getresponse().status for connection in sent], [200, 401] * 3)
+
+    def test_the_time_to_show_a_token_begins_after_it(self):
+        late = SidecarFixture.connect(self)
+        with self.held_put(f"delay_enter={PATIENCE}s") as (answer, end):
+            late.connect()
+            self.keep_reading(5.5)
+            end()
+            self.check(answer.result(), OK)
+        self.assertEqual(self.begin(WRITER, "GET", "/v1/value?key=k", connection=late).status, 200)
 
 
 class UpkeepTest(Fixture):

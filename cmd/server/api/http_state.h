@@ -20,6 +20,7 @@ struct caller {
     bool gives_way;  /* Its condition was withdrawn, so that a newcomer gets its place. */
     /* At the port of --api: */
     bool is_anonymous;           /* It has shown no token yet. */
+    bool awaits_save;            /* It is suspended by saving_puts_off_head(). */
     const struct permit *permit; /* Of its last request; NULL if that is unknown or revoked. */
     uint8_t permit_id[GOSSIP_HASH_SIZE]; /* Of the last known token that it has shown. */
 };
@@ -137,8 +138,20 @@ void body_release(struct exchange *exchange);
 
 /* ---- http_saving.c: gets while the node waits for the disk. ---- */
 
+/* Whether the token of a new request must be judged after the save. If so, its head comes again
+ * then. */
+bool saving_puts_off_head(struct http *http, struct caller *caller,
+                          const struct request_part *part);
+
 /* Whether this request must wait until the save has ended. It is not idle for that time. */
-bool saving_puts_off(struct exchange *exchange, const char *method, const char *path);
+bool saving_puts_off(struct exchange *exchange, const struct request_part *part);
+
+/* Whether a get that was just handled would wait, or has met a limit. If so, its response is
+ * dropped, and the get is handled again after the save. */
+bool saving_takes_back(struct exchange *exchange);
+
+/* Call this when the node has run, whether or not it has waited for a sync. */
+void saving_end(struct http *http);
 
 /* ---- http_stream.c: answers that are sent in parts. ---- */
 

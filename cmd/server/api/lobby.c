@@ -43,7 +43,7 @@ static void look(struct lobby *lobby, uint64_t now)
         if (lobby->waiting[i].kind == NEWCOMER_SILENT)
             judge(lobby, &lobby->waiting[i]);
     /* Only looks count: a commit that stalls must turn nobody away. */
-    if (lobby->count > 0 && lobby->stuck_ms < lobby->rules->patience_ms)
+    if (lobby->count > 0 && lobby->halted_ms == 0 && lobby->stuck_ms < lobby->rules->patience_ms)
         lobby->stuck_ms += LOOK_MS;
     lobby->is_paused = false;
     lobby->look_ms = now;
@@ -105,7 +105,7 @@ int lobby_next(struct lobby *lobby, unsigned connections)
             if (connections <
                 places + (lobby->waiting[i].kind == NEWCOMER_URGENT ? lobby->rules->extra : 0))
                 return take_out(lobby, i);
-        while (first_must_go(lobby))
+        while (lobby->halted_ms == 0 && first_must_go(lobby))
             turn_away(take_out(lobby, 0));
         if (lobby->count == LOBBY_MAX || !lobby->has_queue || lobby->is_paused ||
             lobby->listener < 0)
@@ -122,6 +122,20 @@ uint64_t lobby_due_ms(const struct lobby *lobby)
                    lobby->look_ms < lobby->waiting[lobby->count - 1].since_ms + SLOW_LOOK_MS
                ? lobby->look_ms + LOOK_MS
                : lobby->look_ms + SLOW_LOOK_MS;
+}
+
+void lobby_halt(struct lobby *lobby)
+{
+    if (lobby->halted_ms == 0)
+        lobby->halted_ms = now_ms();
+}
+
+void lobby_go_on(struct lobby *lobby, uint64_t now)
+{
+    for (size_t i = 0; i < lobby->count; i++)
+        if (lobby->waiting[i].since_ms >= lobby->halted_ms)
+            lobby->waiting[i].since_ms = now;
+    lobby->halted_ms = 0;
 }
 
 void lobby_close(struct lobby *lobby)

@@ -31,6 +31,7 @@ struct lobby {
     unsigned lent;   /* The caller has so many more places, which writes that wait have taken. */
     unsigned stuck_ms;
     uint64_t look_ms;
+    uint64_t halted_ms; /* Since when lobby_halt() holds; 0: it does not. */
     size_t count;
     struct newcomer {
         int descriptor;
@@ -47,6 +48,11 @@ int lobby_next(struct lobby *lobby, unsigned connections);
 
 /* When to call that again at the latest; UINT64_MAX: never. */
 uint64_t lobby_due_ms(const struct lobby *lobby);
+
+/* Between these two calls no place can get free, so the lobby turns nobody away and loses no
+ * patience. Whoever comes meanwhile counts as having come at the second call. */
+void lobby_halt(struct lobby *lobby);
+void lobby_go_on(struct lobby *lobby, uint64_t now);
 
 /* Closes the connections that wait, and takes no more. */
 void lobby_close(struct lobby *lobby);

@@ -327,24 +327,28 @@ void tokens_close(struct tokens *tokens)
 }
 
 /* The time of the last change of status covers the contents, the mode and the owner. */
-static bool may_have_changed(struct tokens *tokens)
+bool tokens_have_changed(const struct tokens *tokens)
 {
     const struct stat *before = &tokens->status;
-    uint64_t now = now_ms();
     struct stat status;
 
-    if (now == tokens->looked_ms)
-        return false;
-    tokens->looked_ms = now;
-    if (tokens->doubt_ms != 0 && now >= tokens->read_ms + DOUBT_LOOK_MS)
-        return true;
     if (stat(tokens->path, &status) < 0)
         status = (struct stat){0};
     return status.st_dev != before->st_dev || status.st_ino != before->st_ino ||
            status.st_size != before->st_size || status.st_mode != before->st_mode ||
            status.st_nlink != before->st_nlink || status.st_ctim.tv_sec != before->st_ctim.tv_sec ||
-           status.st_ctim.tv_nsec != before->st_ctim.tv_nsec ||
-           (!tokens->is_settled && now >= tokens->read_ms + LOOK_MS);
+           status.st_ctim.tv_nsec != before->st_ctim.tv_nsec;
+}
+
+static bool may_have_changed(struct tokens *tokens)
+{
+    uint64_t now = now_ms();
+
+    if (now == tokens->looked_ms)
+        return false;
+    tokens->looked_ms = now;
+    return (tokens->doubt_ms != 0 && now >= tokens->read_ms + DOUBT_LOOK_MS) ||
+           tokens_have_changed(tokens) || (!tokens->is_settled && now >= tokens->read_ms + LOOK_MS);
 }
 
 /* Call this after each reading. is_news: the file says something else than what is in force. */

@@ -29,6 +29,9 @@ bool tokens_refresh(struct tokens *tokens, struct log *log);
 /* When to call that again at the latest, while clients are connected or the file is in doubt. */
 uint64_t tokens_due_ms(const struct tokens *tokens);
 
+/* Whether the file has changed since it was last read. This only looks. */
+bool tokens_have_changed(const struct tokens *tokens);
+
 /* Whether the file has just changed, and may be half written. Then nobody is served, and nobody is
  * refused, for a second at most. tokens may be NULL. */
 bool tokens_are_in_doubt(const struct tokens *tokens);
