@@ -226,8 +226,7 @@ void client_complain_of_stranger(const struct client *client, const char *path, 
                  client->foreign_status, next);
     else
         complain("a proxy or another server on %s has answered the request (HTTP status %d), and "
-                 "not the "
-                 "node's API; %s",
+                 "not the node's API, or a proxy has dropped the header Gossip-Exit; %s",
                  path, client->foreign_status, next);
 }
 

@@ -67,8 +67,9 @@ static enum exit_code look(const char *path, bool must_answer, uint64_t end_ms)
                 &client, (int)least(most((uint64_t)timeout_until(end_ms), LEAST_MS), GRACE_MS));
         else if (must_answer)
             error = ask_for_life(&client, GRACE_MS);
-        /* The request that follows says what else has answered. */
-        if (error != HTTP_OK && (must_answer || error != HTTP_ERR_FOREIGN))
+        /* The request that follows says what else has answered, and waits for a node that stalls.
+         */
+        if (error != HTTP_OK && (must_answer || (error != HTTP_ERR_FOREIGN && !client.timed_out)))
             code = EXIT_NO_NODE;
         client_close(&client);
     }
@@ -128,6 +129,8 @@ static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
         spent_ms = now_ms() - begun_ms;
     }
+    if (remote_is_url(path))
+        spent_ms = now_ms() - begun_ms; /* The last look may have taken long. */
     *timeout_ms = spent_ms < *timeout_ms ? *timeout_ms - (uint32_t)spent_ms : 0;
     if (code != EXIT_NO_NODE)
         return code;

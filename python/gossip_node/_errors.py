@@ -257,7 +257,8 @@ def of_stranger(doing: str, status: int) -> Error:
             "have happened: repeat it with a once key")
     return _BY_STATUS.get(status, Error)(
         f"cannot {doing}: the request is too large, or a proxy or another server has answered it (HTTP "
-        f"status {status}), and not the node's API. A write may have happened: repeat it with a once key")
+        f"status {status}), and not the node's API, or a proxy has dropped the header Gossip-Exit. "
+        "A write may have happened: repeat it with a once key")
 
 
 def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: int = 0) -> Error:

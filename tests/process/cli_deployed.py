@@ -223,6 +223,12 @@ class ProxyTest(Fixture):
                 self.assertEqual(isinstance(raised.exception, gossip_node.Away), is_away)
                 self.assertEqual(isinstance(raised.exception, gossip_node.TimedOut), status == 504)
 
+    def test_the_error_names_the_header_that_a_proxy_may_have_dropped(self):
+        url = self.serve_error(200)
+        self.check(call(READER, url, "get", "k"), INPUT_OUTPUT, err="Gossip-Exit")
+        with self.assertRaisesRegex(gossip_node.Error, "Gossip-Exit"):
+            gossip_node.connect(url, token=READER)
+
     def test_python_takes_a_late_504_for_no_end_of_its_wait(self):
         self.up()
         with gossip_node.connect(self.url, token=READER) as node:
@@ -327,6 +333,21 @@ class MachineTest(Fixture):
             for what, code in ("up", TIMED_OUT), ("caught-up", NO_NODE):  # The resolver would outlast our patience.
                 for timeout in ("0", "1s"):
                     self.check(call(READER, "http://node.invalid:7080", "wait", what, "--timeout", timeout), code)
+
+    def test_wait_does_not_take_a_stalled_node_for_absent(self):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(PATIENCE)
+            wait = self.follow("http://%s:%d" % server.getsockname(), "wait", "caught-up", "--timeout", "0")
+            with server.accept()[0], server.accept()[0] as second:  # The first question gets no answer.
+                self.assertIn(b"/v1/wait", second.recv(4096))
+                second.sendall(b"HTTP/1.1 200 OK\r\nGossip-Exit: 0\r\nContent-Length: 0\r\n\r\n")
+                self.assertEqual(wait.wait(PATIENCE), OK)
+
+    def test_a_query_with_any_number_of_arguments_is_answered(self):
+        self.up()
+        answers = [self.ask(READER, "GET", "/v1/clock?" + "a=1&" * count) for count in range(100, 3001, 20)]
+        self.assertEqual({status for status, _ in answers}, {200, 414})
+        self.assertIn("too many arguments", json.loads(answers[-1][1])["error"])
 
     def test_the_kernel_holds_little_for_a_stream_that_is_not_read(self):
         self.up("--alone-after", "1ms")

@@ -329,6 +329,7 @@ def test_the_event_loop_never_waits_for_the_disk(directory, tmp_path, monkeypatc
         assert child.communicate(timeout=PATIENCE) == ("True 0\n", "")
 
 
+@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")
 def test_fork_while_a_node_joins(tmp_path):
     with Node(tmp_path / "n1", name="n1", founds=True, **QUICK) as first:
         line = first.ask("POST /v1/invitations")["invitation"]
