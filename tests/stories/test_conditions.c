@@ -314,6 +314,75 @@ static void test_ten_new_nodes_change_no_value(void **state)
     story_tell_over(ten_new_nodes_change_no_value, WORLD_MEMORY, 1);
 }
 
+/* ---- The table of docs/explanation/values.md. Released programs rely on each of its cells. ----
+ */
+
+enum outcome { AT_ONCE, WITH_VALUES, ALONE, TIMES_OUT, GIVES_UP };
+enum age { IS_READY, IS_NEW, IS_RESTARTED };
+enum { TIMEOUT_MS = 3000 };
+
+/* OLD has the key, so the write is refused as STALE if NEW judges it by the cluster's values. */
+static enum outcome outcome_of(struct story *story, enum age age, bool has_peer, bool complete,
+                               uint64_t timeout_ms)
+{
+    struct world *world = story_begin(story, age == IS_NEW ? 1 : 2);
+    uint64_t took_ms;
+    int error;
+
+    if (age == IS_RESTARTED)
+        world_stop(world, NEW);
+    fill(world, 1);
+    world_run(world, STORY_MINUTE_MS);
+    if (!has_peer)
+        world_stop(world, OLD);
+    if (age == IS_NEW)
+        world_add(world);
+    if (age == IS_RESTARTED)
+        world_start(world, NEW);
+    took_ms = world_now(world);
+    set_default(world, NEW, STORY_KEY, complete, timeout_ms);
+    assert_true(world_run_until(world, has_no_write_left, STORY_HOUR_MS));
+    took_ms = world_now(world) - took_ms;
+    error = world_last_result(world, NEW).error;
+    story_end(story);
+    if (error == GOSSIP_ERR_STALE)
+        return took_ms <= 1 ? AT_ONCE : WITH_VALUES;
+    if (error == GOSSIP_OK) {
+        assert_in_range(took_ms, ALONE_MS, ALONE_MS + 100);
+        return ALONE;
+    }
+    assert_int_equal(error, GOSSIP_ERR_NOT_FOUND);
+    assert_in_range(took_ms - (timeout_ms != 0 ? timeout_ms : STALL_MS), 0, 100);
+    return timeout_ms != 0 ? TIMES_OUT : GIVES_UP;
+}
+
+static void outcomes_are_those_of_the_manual(struct story *story)
+{
+    static const struct {
+        enum age age;
+        bool has_peer;
+        enum outcome outcomes[4]; /* Plain, with a timeout, with complete, and with both. */
+    } rows[] = {
+        {IS_READY, true, {AT_ONCE, AT_ONCE, AT_ONCE, AT_ONCE}},
+        {IS_READY, false, {AT_ONCE, AT_ONCE, AT_ONCE, AT_ONCE}},
+        {IS_NEW, true, {WITH_VALUES, WITH_VALUES, WITH_VALUES, WITH_VALUES}},
+        {IS_RESTARTED, true, {WITH_VALUES, WITH_VALUES, WITH_VALUES, WITH_VALUES}},
+        {IS_NEW, false, {ALONE, ALONE, GIVES_UP, TIMES_OUT}},
+        {IS_RESTARTED, false, {ALONE, ALONE, GIVES_UP, TIMES_OUT}},
+    };
+
+    for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
+        for (unsigned column = 0; column < 4; column++) {
+            enum outcome outcome = outcome_of(story, rows[row].age, rows[row].has_peer, column >= 2,
+                                              column % 2 ? TIMEOUT_MS : 0);
+
+            if (outcome != rows[row].outcomes[column])
+                fail_msg("row %zu, column %u has the outcome %d", row, column, (int)outcome);
+        }
+    }
+}
+LONG_STORY(outcomes_are_those_of_the_manual, 2)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -325,6 +394,7 @@ int main(void)
         STORY_TEST(first_read_says_that_values_lack),
         STORY_TEST(timeout_runs_only_while_values_come),
         STORY_TEST(timeout_runs_once_the_earlier_write_is_done),
+        STORY_TEST(outcomes_are_those_of_the_manual),
         STORY_TEST(ten_new_nodes_change_no_value),
     };
 
