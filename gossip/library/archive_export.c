@@ -1,6 +1,6 @@
 /*
  * Writes archives: first the records; then the floor, if there is one; then the runs of events, in
- * the order in which this node delivered the last event of each run; then the authors without
+ * the order in which this node delivered the first event of each run; then the authors without
  * events that count.
  */
 #include "gossip/library/handle.h"
@@ -347,17 +347,24 @@ static int next_item(struct gossip_export *archive)
     return error;
 }
 
+/* A run ends where a seal is required, and at the last event of an author. */
 static int join_event(void *context, const struct gossip_record *record)
 {
     struct gossip_export *archive = context;
     const struct gossip_event_record *event = &record->as.event;
+    struct exported *exported = &archive->authors[event->author];
 
+    if (event->seq != exported->from)
+        return GOSSIP_ERR_DAMAGED;
     if (archive_add_body(&archive->stream, event->body, event->body_size) < 0)
         return GOSSIP_ERR_NOMEM;
     archive->has_seal = event->seal != NULL;
     if (event->seal != NULL)
         memcpy(archive->seal, event->seal, GOSSIP_SIGNATURE_SIZE);
-    return 0;
+    exported->from++;
+    exported->unsealed_size += event->body_size;
+    return event->seq % GOSSIP_SEAL_EVERY == 0 || exported->unsealed_size >= GOSSIP_SEAL_BYTES ||
+           event->seq == exported->last;
 }
 
 static int take_hash(void *context, const struct gossip_record *record)
@@ -366,16 +373,16 @@ static int take_hash(void *context, const struct gossip_record *record)
     return 1;
 }
 
-/* Writes the run first..last of an author. A seal or something else vouches for its last event. */
-static int write_run(struct gossip_export *archive, uint32_t number, uint64_t first, uint64_t last)
+/* Writes the next run of an author. A seal or something else vouches for its last event. */
+static int write_run(struct gossip_export *archive, uint32_t number)
 {
     struct gossip_node *node = archive->gossip->node;
     const struct author *author = node->authors.items[number];
-    const struct exported *exported = &archive->authors[number];
+    struct exported *exported = &archive->authors[number];
+    uint64_t first = exported->from;
     struct archive_run run = {.key = author->stored.key,
                               .epoch = author->stored.epoch,
                               .first = first,
-                              .last = last,
                               .previous = archive->previous};
     int result = 1;
 
@@ -388,13 +395,15 @@ static int write_run(struct gossip_export *archive, uint32_t number, uint64_t fi
                              archive->previous);
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_DAMAGED;
-    result = events_read(&node->contexts, number, first, last, join_event, archive);
-    if (result < 0)
-        return result;
+    result = events_read(&node->contexts, number, first, exported->last, join_event, archive);
+    if (result <= 0)
+        return result < 0 ? result : GOSSIP_ERR_DAMAGED;
+    exported->unsealed_size = 0;
+    run.last = exported->from - 1;
     run.stream = (struct wire_bytes){archive->stream.data, archive->stream.size};
     if (archive->has_seal)
         run.seal = archive->seal;
-    else if (last != exported->last || !exported->closes)
+    else if (run.last != exported->last || !exported->closes)
         return GOSSIP_ERR_DAMAGED; /* It had a seal when the export was opened. */
     else if (exported->witness != NULL)
         run.witness = (struct wire_bytes){exported->witness->bytes, exported->witness->size};
@@ -410,8 +419,8 @@ static int take_event(void *context, const struct gossip_record *record)
     return error < 0 ? error : 1;
 }
 
-/* Goes through the events in order of delivery to the end of the next run, and writes this run. A
- * run ends where a seal is required, and at the last event of an author. */
+/* Goes through the events in order of delivery to the beginning of the next run, and writes this
+ * run. In that order, at most one run of each author has to wait at an import. */
 static int next_run(struct gossip_export *archive)
 {
     struct gossip_store *store = archive->gossip->options.store;
@@ -419,7 +428,6 @@ static int next_run(struct gossip_export *archive)
     while (archive->after < archive->until) {
         const struct gossip_event_record *event = &archive->event.record;
         struct exported *exported;
-        uint64_t first;
         int result = store->ops->follow(store, archive->after, take_event, &archive->event);
 
         if (result <= 0)
@@ -430,14 +438,7 @@ static int next_run(struct gossip_export *archive)
         exported = &archive->authors[event->author];
         if (event->seq < exported->from || event->seq > exported->last)
             continue;
-        exported->unsealed_size += event->body_size;
-        if (event->seq % GOSSIP_SEAL_EVERY != 0 && exported->unsealed_size < GOSSIP_SEAL_BYTES &&
-            event->seq != exported->last)
-            continue;
-        exported->unsealed_size = 0;
-        first = exported->from;
-        exported->from = event->seq + 1;
-        result = write_run(archive, event->author, first, event->seq);
+        result = write_run(archive, event->author);
         return result < 0 ? result : 1;
     }
     return 0;
