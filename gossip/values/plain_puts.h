@@ -1,7 +1,7 @@
 /*
  * Which events are plain puts: puts that spare no other value.
  *
- * If the only writer of a key has written such a put last, the key has exactly one value. So a list
+ * If such a put has seen all other writes of its key, the key has exactly one value. So a list
  * or a count of keys needs only that fact. But keys come in another order than their events, and to
  * fetch each event would read every page of the store many times. So this looks at the events that
  * were delivered around the one in question, which share its pages, and keeps two bits for each.
