@@ -18,8 +18,8 @@ int branch_hash(struct gossip_node *node, uint32_t author, uint64_t seq,
 int branch_find(struct gossip_node *node, uint32_t author, uint64_t seq,
                 struct proof_branch *ret_branch);
 
-/* The same, and finds the state of the chain before seq. After 0 the branch has the links that are
- * here, without a seal. NOT_FOUND too. */
+/* The same, and finds the state of the chain before seq, but for its unsealed_size. After 0 the
+ * branch has the links that are here, without a seal. NOT_FOUND too. */
 int branch_follow(struct gossip_node *node, uint32_t author, uint64_t seq, struct chain *ret_before,
                   struct proof_branch *ret_branch);
 
