@@ -164,11 +164,8 @@ bool holdings_keeps_events(const struct gossip_node *node, const struct peer *pe
 {
     if (peer->holdings.has_receipt)
         return (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0;
-    for (size_t i = 0; i < node->authors.count; i++) {
-        if (memcmp(node->authors.items[i]->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0)
-            return true; /* The peer has written events, so it is no observer. */
-    }
-    return false;
+    /* A peer that has written events is no observer. */
+    return authors_have_key(&node->authors, peer->certificate.key);
 }
 
 bool holdings_is_present(const struct gossip_node *node, const struct peer *peer)

@@ -26,6 +26,7 @@ void authors_clear(struct authors *authors)
     }
     free(authors->items);
     free(authors->by_id);
+    free(authors->by_key);
     free(authors->ids);
     free(authors->cache);
     free(authors->hints);
@@ -88,6 +89,7 @@ static int authors_reserve(struct authors *authors)
     size_t capacity = authors->capacity == 0 ? 16 : authors->capacity * 2;
     struct author **items;
     uint32_t *by_id;
+    uint32_t *by_key;
     uint32_t *hints;
     void *ids;
     struct mentions_cache *cache;
@@ -102,6 +104,10 @@ static int authors_reserve(struct authors *authors)
     if (by_id == NULL)
         return GOSSIP_ERR_NOMEM;
     authors->by_id = by_id;
+    by_key = realloc(authors->by_key, capacity * sizeof(*by_key));
+    if (by_key == NULL)
+        return GOSSIP_ERR_NOMEM;
+    authors->by_key = by_key;
     ids = realloc(authors->ids, capacity * GOSSIP_ID_SIZE);
     if (ids == NULL)
         return GOSSIP_ERR_NOMEM;
@@ -186,6 +192,33 @@ struct chain author_stored_chain(const struct author *author)
     return chain;
 }
 
+static int compare_key(const struct authors *authors, size_t place, const uint8_t *key)
+{
+    return memcmp(authors->items[authors->by_key[place]]->stored.key, key, GOSSIP_KEY_SIZE);
+}
+
+static size_t place_of_key(const struct authors *authors, const uint8_t *key)
+{
+    size_t low = 0;
+
+    for (size_t high = authors->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+
+        if (compare_key(authors, middle, key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool authors_have_key(const struct authors *authors, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    size_t place = place_of_key(authors, key);
+
+    return place < authors->count && compare_key(authors, place, key) == 0;
+}
+
 int authors_add(struct authors *authors, const struct gossip_author_record *record)
 {
     struct author *author;
@@ -212,6 +245,10 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     memmove(authors->by_id + place + 1, authors->by_id + place,
             (authors->count - place) * sizeof(*authors->by_id));
     authors->by_id[place] = record->number;
+    place = place_of_key(authors, record->key);
+    memmove(authors->by_key + place + 1, authors->by_key + place,
+            (authors->count - place) * sizeof(*authors->by_key));
+    authors->by_key[place] = record->number;
     memcpy(authors->ids[record->number], record->id, GOSSIP_ID_SIZE);
     *hint_of(authors, record->id) = record->number;
     authors->items[authors->count++] = author;

@@ -52,6 +52,11 @@ struct copied {
     uint64_t version;     /* Of that; 0: it is not filled. */
 };
 
+struct held_amount {
+    size_t count;
+    size_t bytes;
+};
+
 /* Below, "it" is this author.
  *
  * After a batch it is not dirty, and the node's clock has author_have(). Its held-back events
@@ -75,6 +80,8 @@ struct author {
     struct held_event *held_last;
     size_t held_count;
     size_t held_bytes;
+    struct held_amount held_asked; /* The part of these two that this node has asked for. */
+    size_t usual_size;             /* Of the bodies that came last; 0: none has come in this run. */
     /* Only for held.c: links the first authors of each key that has held-back events. */
     struct author *next_holder;
     size_t key_held;                     /* Only for held.c: sum over all authors of the key. */
@@ -152,6 +159,7 @@ struct authors {
     size_t count;
     size_t capacity;
     uint32_t *by_id;                /* Numbers, ascending by id. */
+    uint32_t *by_key;               /* Numbers, ascending by key. */
     uint8_t (*ids)[GOSSIP_ID_SIZE]; /* By number, close together for searches. */
     uint32_t *hints;  /* From the place of some bits of an id on: most authors with these. */
     uint64_t counted; /* The sum of author_have(), modulo 2^64. */
@@ -182,6 +190,9 @@ uint32_t authors_find(const struct authors *authors, const uint8_t id[GOSSIP_ID_
 
 /* The same author itself, or NULL. */
 struct author *authors_get(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Whether some author has this key. */
+bool authors_have_key(const struct authors *authors, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* The place in by_id of the first author whose id is not below id. */
 size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);

@@ -4,8 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
+
+_Static_assert(sizeof(struct held_event) <= HELD_EVENT_MEMORY, "the ceiling counts all memory");
 
 void held_clear(struct held *held)
 {
@@ -38,7 +41,7 @@ int held_append(struct held *held, struct author *author, const struct chain *ch
     if (seal != NULL)
         memcpy(event->seal, seal, GOSSIP_SIGNATURE_SIZE);
     event->source = source;
-    event->is_pulled = false;
+    event->is_pulled = event->is_asked = false;
     event->body_size = body_size;
     memcpy(event->body, body, body_size);
     if (author->held_last == NULL)
@@ -49,10 +52,21 @@ int held_append(struct held *held, struct author *author, const struct chain *ch
     if (author->held_count++ == 0)
         deadlines_set(&held->holders, author->stored.number, 0);
     author->held_bytes += body_size;
+    author->usual_size =
+        author->usual_size == 0 ? body_size : (15 * author->usual_size + body_size) / 16;
     author->tail = *chain;
     held->count++;
     held->bytes += body_size;
     return GOSSIP_OK;
+}
+
+void held_note_asked(struct held *held, struct author *author)
+{
+    author->held_last->is_asked = true;
+    author->held_asked.count++;
+    author->held_asked.bytes += author->held_last->body_size;
+    held->asked.count++;
+    held->asked.bytes += author->held_last->body_size;
 }
 
 static void uncount(struct held *held, struct author *author, const struct held_event *event)
@@ -62,6 +76,12 @@ static void uncount(struct held *held, struct author *author, const struct held_
     author->held_bytes -= event->body_size;
     held->count--;
     held->bytes -= event->body_size;
+    if (!event->is_asked)
+        return;
+    author->held_asked.count--;
+    author->held_asked.bytes -= event->body_size;
+    held->asked.count--;
+    held->asked.bytes -= event->body_size;
 }
 
 void held_pop(struct held *held, struct author *author)
@@ -100,10 +120,37 @@ void held_drop_all(struct held *held, struct author *author)
         held_drop_last(held, author);
 }
 
-/* What an author holds: events or bytes, depending on which limit is exceeded. */
-static size_t held_of(const struct author *author, bool by_count)
+size_t held_key_bytes(const struct held *held)
 {
-    return by_count ? author->held_count : author->held_bytes;
+    return held->key_bytes == 0 ? GOSSIP_PENDING_BYTES
+                                : (size_t)least(held->key_bytes, GOSSIP_PENDING_BYTES);
+}
+
+uint64_t held_stamp(const struct author *author)
+{
+    const struct held_event *event = author->held_first;
+
+    return event->body_size < sizeof(uint64_t) ? 0 : get_fixed(event->body, sizeof(uint64_t));
+}
+
+/* The limits, in the order in which they are enforced. */
+enum limit { UNASKED_COUNT, KEY_COUNT, KEY_BYTES, UNASKED_BYTES, MEMORY, LIMITS };
+
+/* How much of an author's queue counts against a limit. */
+static size_t held_of(const struct author *author, enum limit limit)
+{
+    switch (limit) {
+    case UNASKED_COUNT:
+        return author->held_count - author->held_asked.count;
+    case KEY_COUNT:
+        return author->held_count;
+    case KEY_BYTES:
+        return author->held_bytes;
+    case UNASKED_BYTES:
+        return author->held_bytes - author->held_asked.bytes;
+    default:
+        return author->held_bytes + author->held_count * HELD_EVENT_MEMORY;
+    }
 }
 
 static bool is_of_key(const struct author *author, const struct author *other)
@@ -114,24 +161,25 @@ static bool is_of_key(const struct author *author, const struct author *other)
 /* Finds the key whose authors together hold the most. Returns the first author of that key, with
  * the sum in key_held; NULL if nothing is held. */
 static struct author *greatest_key(const struct held *held, const struct authors *authors,
-                                   bool by_count)
+                                   enum limit limit)
 {
-    struct author *first = NULL;
+    struct author *firsts[UINT8_MAX + 1] = {NULL}; /* By the first byte of the key. */
     struct author *greatest = NULL;
 
     for (uint32_t i = held_next(held, 0); i != NO_AUTHOR; i = held_next(held, i + 1)) {
         struct author *author = authors->items[i];
-        struct author *holder = first;
+        struct author **first = &firsts[author->stored.key[0]];
+        struct author *holder = *first;
 
         while (holder != NULL && !is_of_key(holder, author))
             holder = holder->next_holder;
         if (holder == NULL) {
             holder = author;
             holder->key_held = 0;
-            holder->next_holder = first;
-            first = holder;
+            holder->next_holder = *first;
+            *first = holder;
         }
-        holder->key_held += held_of(author, by_count);
+        holder->key_held += held_of(author, limit);
         if (greatest == NULL || holder->key_held > greatest->key_held)
             greatest = holder;
     }
@@ -139,7 +187,7 @@ static struct author *greatest_key(const struct held *held, const struct authors
 }
 
 static struct author *greatest_of_key(const struct held *held, const struct authors *authors,
-                                      const struct author *key, bool by_count)
+                                      const struct author *key, enum limit limit)
 {
     struct author *greatest = NULL;
 
@@ -147,10 +195,52 @@ static struct author *greatest_of_key(const struct held *held, const struct auth
         struct author *author = authors->items[i];
 
         if (is_of_key(author, key) &&
-            (greatest == NULL || held_of(author, by_count) > held_of(greatest, by_count)))
+            (greatest == NULL || held_of(author, limit) > held_of(greatest, limit)))
             greatest = author;
     }
     return greatest;
+}
+
+/* If a limit is exceeded, returns as greatest_key(); else NULL. */
+static struct author *key_above(const struct held *held, const struct authors *authors,
+                                enum limit limit)
+{
+    const struct {
+        size_t total;
+        size_t most;
+    } amounts[LIMITS] = {
+        [UNASKED_COUNT] = {held->count - held->asked.count, GOSSIP_PENDING_EVENTS},
+        [KEY_COUNT] = {held->count, GOSSIP_PENDING_EVENTS},
+        [KEY_BYTES] = {held->bytes, held_key_bytes(held)},
+        [UNASKED_BYTES] = {held->bytes - held->asked.bytes, GOSSIP_PENDING_BYTES},
+        [MEMORY] = {held_memory(held), HELD_MEMORY_MAX},
+    };
+    struct author *key;
+
+    if (amounts[limit].total <= amounts[limit].most)
+        return NULL;
+    key = greatest_key(held, authors, limit);
+    assert(key != NULL);
+    return (limit == KEY_COUNT || limit == KEY_BYTES) && key->key_held <= amounts[limit].most ? NULL
+                                                                                              : key;
+}
+
+static struct author *find_loser(const struct held *held, const struct authors *authors,
+                                 const struct author *key, enum limit limit)
+{
+    struct author *loser = greatest_of_key(held, authors, key, limit);
+    /* A key with many epochs must not push other keys out. */
+    bool may_be_any = limit == MEMORY && key->key_held == held_of(loser, limit);
+
+    if (loser->held_count > 1 || !loser->held_first->is_asked)
+        return loser;
+    for (uint32_t i = held_next(held, 0); i != NO_AUTHOR; i = held_next(held, i + 1)) {
+        struct author *author = authors->items[i];
+
+        if ((may_be_any || is_of_key(author, key)) && held_stamp(author) > held_stamp(loser))
+            loser = author;
+    }
+    return loser;
 }
 
 size_t held_trim(struct held *held, const struct authors *authors, uint32_t *ret_author,
@@ -160,25 +250,18 @@ size_t held_trim(struct held *held, const struct authors *authors, uint32_t *ret
 
     if (MUSEUM(UNBOUNDED_HOLD))
         return 0;
-    for (;;) {
-        /* Check the number of events first: the bytes may be within their limit. */
-        bool by_count = held->count > GOSSIP_PENDING_EVENTS;
-        bool is_full = by_count || held->bytes > GOSSIP_PENDING_BYTES;
-        struct author *greatest;
-        bool is_above;
+    for (enum limit limit = 0; limit < LIMITS; limit++) {
+        const struct author *key;
 
-        if (!is_full && (held->key_bytes == 0 || held->bytes <= held->key_bytes))
-            return dropped;
-        greatest = greatest_key(held, authors, by_count);
-        assert(greatest != NULL);
-        is_above = !by_count && held->key_bytes > 0 && greatest->key_held > held->key_bytes;
-        if (!is_full && !is_above)
-            return dropped;
-        greatest = greatest_of_key(held, authors, greatest, by_count);
-        held_drop_last(held, greatest);
-        *ret_author = greatest->stored.number;
-        if (is_above)
-            *ret_above = greatest->stored.number;
-        dropped++;
+        while ((key = key_above(held, authors, limit)) != NULL) {
+            struct author *loser = find_loser(held, authors, key, limit);
+
+            held_drop_last(held, loser);
+            *ret_author = loser->stored.number;
+            if (limit == KEY_BYTES && held->key_bytes > 0 && key->key_held > held->key_bytes)
+                *ret_above = loser->stored.number;
+            dropped++;
+        }
     }
+    return dropped;
 }

@@ -1,7 +1,14 @@
 /*
- * Held-back events: verified, but events that they depend on are missing here. Space is limited.
- * When it is full, the key that holds the most loses events: the last ones of the author that holds
- * the most. Dropped events are not refused; this node will ask for them again.
+ * Held-back events: verified, but events that they depend on are missing here.
+ *
+ * GOSSIP_PENDING_EVENTS and GOSSIP_PENDING_BYTES limit each key, and all events together that this
+ * node has not asked for. If many have written in turns, a catch-up needs more: a whole run of each
+ * author must wait before any of them is delivered. So only HELD_MEMORY_MAX limits the total.
+ *
+ * Above a limit, the key that holds the most loses events: the last ones of the author that holds
+ * the most. If that is the author's only event, the author with the latest stamp gives way in its
+ * place, so that the oldest waits are not forgotten. Dropped events are not refused; this node will
+ * ask for them again.
  */
 #ifndef GOSSIP_HELD_H
 #define GOSSIP_HELD_H
@@ -9,12 +16,18 @@
 #include "gossip/base/deadlines.h"
 #include "gossip/state/authors.h"
 
+enum {
+    HELD_MEMORY_MAX = 64 << 20,
+    HELD_EVENT_MEMORY = 208, /* What an event takes beside its body, on any machine. */
+};
+
 struct held_event {
     struct held_event *next; /* The same author's event with the next seq. */
     struct held_event *previous;
     struct chain chain; /* The author's chain after this event. */
     bool has_seal;
-    bool is_pulled; /* As in struct run. */
+    bool is_pulled; /* These two are as in struct run. */
+    bool is_asked;
     uint8_t seal[GOSSIP_SIGNATURE_SIZE];
     uint32_t source; /* Number of the peer that brought it. */
     size_t body_size;
@@ -24,7 +37,8 @@ struct held_event {
 struct held {
     size_t count;
     size_t bytes;
-    uint64_t key_bytes; /* Limit for one key; 0: there is no such limit. */
+    struct held_amount asked; /* The part of these two that this node has asked for. */
+    uint64_t key_bytes;       /* Limit for one key; 0: there is no such limit. */
     /* A set of author numbers: 0 for each author with held-back events. */
     struct deadlines holders;
     bool has_new_wait; /* An event waits for something that we have not asked for. */
@@ -36,6 +50,17 @@ static inline void held_note_wait(struct held *held, bool is_new)
     held->has_new_wait = is_new;
 }
 
+static inline size_t held_memory(const struct held *held)
+{
+    return held->bytes + held->count * HELD_EVENT_MEMORY;
+}
+
+/* The most bytes that one key may hold. */
+size_t held_key_bytes(const struct held *held);
+
+/* The stamp of the first event of a queue. */
+uint64_t held_stamp(const struct author *author);
+
 /* Frees the rest, once all queues are empty. */
 void held_clear(struct held *held);
 
@@ -45,6 +70,9 @@ uint32_t held_next(const struct held *held, uint32_t number);
 /* Appends an event to its author's queue. chain becomes the author's tail. NOMEM. */
 int held_append(struct held *held, struct author *author, const struct chain *chain,
                 const uint8_t *body, size_t body_size, const uint8_t *seal, uint32_t source);
+
+/* Notes that this node has asked for the event that was just appended. */
+void held_note_asked(struct held *held, struct author *author);
 
 /* Removes the first event from the queue and frees it. */
 void held_pop(struct held *held, struct author *author);

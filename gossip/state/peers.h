@@ -95,6 +95,7 @@ struct pull {
     bool again;       /* We needed more while this pull was open. */
     bool is_kept;     /* That was records: the next pull is kept for them. */
     bool is_light;    /* It asks for what light pushes wait for, so its events wake nobody. */
+    bool is_paced;    /* Each want ends at the horizon of its author: sync/horizon.h. */
     bool has_refused; /* A part of the answer was not taken. */
     size_t records;   /* How many records we had when we asked for some; 0: we asked for none. */
     unsigned fails;   /* Pulls in a row that have brought nothing. */

@@ -40,6 +40,7 @@ struct run {
     uint8_t epoch[GOSSIP_EPOCH_SIZE];
     uint32_t source;     /* Number of the peer that brings it. */
     bool is_pulled;      /* Its last part came in answer to a pull, and not by a push. */
+    bool is_asked;       /* We have indeed asked its source for it, or it is from an archive. */
     uint64_t touched_ms; /* When the last new part came. */
 };
 

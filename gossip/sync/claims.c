@@ -381,21 +381,22 @@ static void judge_challenge(struct gossip_node *node, struct peer *peer, bool ha
 /* ---- The course of a pull. ---- */
 
 /* An author is unknown until its first run is whole, so it has no claim yet. That run may have
- * megabytes, which must not come from all peers at once. On a slow line, or once a peer
- * sends the run, one trusted peer is enough. */
+ * megabytes, which must not come from all peers at once. On a slow line, in a pull of many authors,
+ * or once a peer sends the run, one trusted peer is enough. */
 static bool is_asked_enough(const struct gossip_node *node, const uint8_t *author)
 {
     unsigned asked = 0;
 
     for (size_t i = 0; i < node->peers.count && asked < ASKED_MAX; i++) {
         const struct peer *peer = node->peers.items[i];
+        bool is_large = peer->pull.is_paced || peer->pull.want_count > ASKED_MAX;
 
         if (!peer->pull.open || peer->promise.has_failed || peer->promise.until_ms == UINT64_MAX)
             continue;
         for (size_t j = 0; j < peer->pull.want_count; j++) {
             if (memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0 &&
                 node->now_ms < trust_end(node, peer, &peer->pull.wants[j]))
-                asked += peer->pull.brought || uplink_is_slow(node) ? ASKED_MAX : 1;
+                asked += peer->pull.brought || is_large || uplink_is_slow(node) ? ASKED_MAX : 1;
         }
     }
     return asked >= ASKED_MAX;

@@ -201,6 +201,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
 {
     struct peer *peer = node->peers.items[number];
     struct plan plan = {.room = WANTS_ROOM};
+    struct need paced[NEEDS_MAX];
     uint8_t message[GOSSIP_PLAIN_MAX];
     bool is_waiting;
     size_t size;
@@ -229,6 +230,11 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     if (record_count > 0) {
         plan.message.records = (struct wire_bytes){records, record_count * GOSSIP_ID_SIZE};
         plan.room -= record_count * GOSSIP_ID_SIZE;
+    }
+    peer->pull.is_paced = count > 0 && horizon_applies(node);
+    if (peer->pull.is_paced) {
+        count = horizon_limit(node, peer, needs, count, paced);
+        needs = paced;
     }
     for (size_t i = 0; i < count && peer->pull.want_count < GOSSIP_WANTS_MAX; i++)
         plan_need(node, peer, &needs[i], &plan);
@@ -316,11 +322,18 @@ static int window_whole(struct gossip_node *node, uint32_t number)
         /* The next exchange shows whether that was all. */
         if (!peer->pull.is_light)
             peer_want_exchange(&node->peers, peer);
-        return has_filled;
+        if (!horizon_applies(node))
+            return has_filled;
     }
     for (size_t i = 0; i < count; i++) {
         memcpy(needs[i].author, peer->pull.wants[i].author, GOSSIP_ID_SIZE);
         needs[i].last = peer->pull.wants[i].last;
+        /* After a whole answer, the peer has more only of authors that have reached their horizon.
+         */
+        if (peer->pull.is_paced && authors_tail(&node->authors, needs[i].author) == needs[i].last)
+            needs[i].last = least(needs[i].last + GOSSIP_SEAL_EVERY, GOSSIP_COUNTER_MAX);
+        else if (!peer->pull.more)
+            needs[i].last = 0;
         needs[i].cut =
             authors_cut(&node->authors, peer->pull.wants[i].author) == peer->pull.wants[i].had
                 ? peer->pull.wants[i].cut
@@ -370,7 +383,7 @@ void pull_note_ack(struct gossip_node *node, struct peer *peer)
         postpone(node, peer->number);
 }
 
-static bool is_asked_for(const struct pull *pull, const struct wire_run_part *run)
+bool pull_asks_for(const struct pull *pull, const struct wire_run_part *run)
 {
     for (size_t i = 0; i < pull->want_count; i++) {
         if (memcmp(pull->wants[i].author, run->author, GOSSIP_ID_SIZE) == 0)
@@ -395,11 +408,11 @@ static bool note_run(struct gossip_node *node, struct peer *peer, const struct w
 }
 
 /* The peer goes on with another window. Returns false if we would not have asked for one: we had no
- * room for its runs, or another peer is bringing the events. */
+ * room for its runs, they only wait, or another peer is bringing the events. */
 static bool goes_on(struct gossip_node *node, struct peer *peer)
 {
     return peer->pull.dropped == node->stats.dropped && !node->space.is_read_only &&
-           claims_go_on(node, peer);
+           !horizon_is_overrun(node, &peer->pull) && claims_go_on(node, peer);
 }
 
 /* The answer has so many parts, as far as the peer knows by now. */
@@ -438,7 +451,7 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
         return GOSSIP_OK;
     if (new_data && part->record.present)
         pull_note_progress(node);
-    if (part->run.present && is_asked_for(pull, &part->run) &&
+    if (part->run.present && pull_asks_for(pull, &part->run) &&
         !note_run(node, peer, &part->run, new_data))
         return GOSSIP_OK;
     if (part->count == 0)

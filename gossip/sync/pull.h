@@ -4,14 +4,9 @@
 #ifndef GOSSIP_PULL_H
 #define GOSSIP_PULL_H
 
-#include "gossip/state/state.h"
+#include "gossip/sync/horizon.h"
 
-struct need {
-    uint8_t author[GOSSIP_ID_SIZE];
-    uint64_t last; /* We need all events up to this one; 0: none. */
-    uint64_t cut;  /* The peer's cut, if we need the record that made it; else 0. */
-};
-enum { NEEDS_MAX = 64, NEEDED_RECORDS_MAX = 24 };
+enum { NEEDED_RECORDS_MAX = 24 };
 
 /* How long a gap may stay before we ask for it. Datagrams overtake one another, so the missing
  * part is often on its way. */
@@ -30,6 +25,9 @@ int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs
  * answer is whole now and has brought what was missing, else 0. NOMEM. */
 int pull_note_part(struct gossip_node *node, uint32_t peer, const struct wire_part *part,
                    enum gossip_verdict verdict);
+
+/* Whether the last pull has asked for this run. It may have ended since. */
+bool pull_asks_for(const struct pull *pull, const struct wire_run_part *run);
 
 /* The pull that has just begun asks for what light pushes wait for, so it wakes nobody. */
 void pull_make_light(struct peer *peer);

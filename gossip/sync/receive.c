@@ -12,6 +12,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/forks.h"
+#include "gossip/sync/pull.h"
 #include "gossip/sync/repair.h"
 
 /* Result of judging a run. */
@@ -81,6 +82,8 @@ static int hold_stream(struct gossip_node *node, const struct run *run, const st
         if (error < 0)
             return error;
         author->held_last->is_pulled = run->is_pulled;
+        if (run->is_asked)
+            held_note_asked(&node->held, author);
     }
     return GOSSIP_OK;
 }
@@ -470,6 +473,8 @@ enum gossip_verdict receive_part(struct gossip_node *node, uint32_t peer,
     }
     node->stats.dropped += dropped;
     run->is_pulled = part->has_request;
+    run->is_asked = peer == NO_PEER ||
+                    (part->has_request && pull_asks_for(&node->peers.items[peer]->pull, run_part));
     is_wanted = number != NO_AUTHOR && reissue_wants(node, number, peer, run_part->first);
     if (!run_is_whole(run)) {
         if (is_wanted)

@@ -333,6 +333,62 @@ static void test_bounds(void **state)
     clear_all(&held, &authors);
 }
 
+static void append_asked(struct held *held, struct author *author, size_t count, size_t size,
+                         uint64_t stamp)
+{
+    for (size_t i = 0; i < count; i++) {
+        append_many(held, author, 1, size);
+        put_fixed(author->held_last->body, stamp, sizeof(stamp));
+        held_note_asked(held, author);
+    }
+}
+
+/* What was asked for has more room, but not for one key, whatever its budget. */
+static void test_asked_events_have_room_for_each_key(void **state)
+{
+    struct authors authors;
+    struct held held = {.key_bytes = UINT64_MAX};
+    uint32_t last = NO_AUTHOR;
+    uint32_t above = NO_AUTHOR;
+
+    (void)state;
+    make_authors(&authors, AUTHORS);
+    for (uint32_t i = 0; i < AUTHORS; i++)
+        authors.items[i]->stored.key[1] = (uint8_t)i;
+    append_asked(&held, authors.items[0], GOSSIP_PENDING_EVENTS + 1, 8, 0);
+    append_asked(&held, authors.items[1], 5, GOSSIP_PENDING_BYTES / 4, 0);
+    append_many(&held, authors.items[2], GOSSIP_PENDING_EVENTS / 2 + 1, 8);
+    append_many(&held, authors.items[3], GOSSIP_PENDING_EVENTS / 2, 8);
+    assert_int_equal(held_trim(&held, &authors, &last, &above), 3);
+    assert_int_equal(held.asked.count, GOSSIP_PENDING_EVENTS + 4);
+    assert_int_equal(above, NO_AUTHOR);
+    clear_all(&held, &authors);
+}
+
+/* The oldest event stays although it is the largest: at the ceiling, and among the epochs of a key.
+ */
+static void test_oldest_wait_stays(void **state)
+{
+    enum { MANY = 80, SIZE = 1000000 };
+
+    (void)state;
+    for (unsigned are_keys = 0; are_keys < 2; are_keys++) {
+        size_t kept = (are_keys ? HELD_MEMORY_MAX : GOSSIP_PENDING_BYTES) / SIZE;
+        struct authors authors;
+        struct held held = {0};
+
+        make_authors(&authors, MANY);
+        for (uint32_t i = 0; i < MANY; i++) {
+            authors.items[i]->stored.key[0] = (uint8_t)(are_keys * i);
+            append_asked(&held, authors.items[i], 1, SIZE - i, i);
+        }
+        held_trim(&held, &authors, &(uint32_t){0}, &(uint32_t){0});
+        for (uint32_t i = 0; i < MANY; i++)
+            assert_int_equal(authors.items[i]->held_count, i < kept);
+        clear_all(&held, &authors);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +396,8 @@ int main(void)
         cmocka_unit_test(test_who_gives_way),
         cmocka_unit_test(test_by_key),
         cmocka_unit_test(test_bounds),
+        cmocka_unit_test(test_asked_events_have_room_for_each_key),
+        cmocka_unit_test(test_oldest_wait_stays),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

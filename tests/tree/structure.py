@@ -50,7 +50,7 @@ LAYERS = {
 # rows, and those in its own string, with which it forms a circle.
 SYNC_ROWS = [
     ["congestion", "window", "catch_up", "reboot", "records_first", "pruned_branch", "uplink",
-     "skew"],
+     "skew", "horizon"],
     ["fitness", "light"],
     ["claims", "relay", "gauge", "candidates"],
     ["forwarder", "neighbours"],

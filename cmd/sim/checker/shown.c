@@ -11,8 +11,40 @@
 
 #include "cmd/sim/checker/checker_state.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/library/handle.h"
 
 enum { RELATIONS_AT_ONCE = 4 };
+
+static bool is_above_pending(size_t count, size_t bytes)
+{
+    return count > GOSSIP_PENDING_EVENTS || bytes > GOSSIP_PENDING_BYTES;
+}
+
+/* The limits of state/held.h: for what was not asked for, for all, and for each key. */
+static bool holds_too_much(const struct gossip_node *node)
+{
+    const struct held *held = &node->held;
+    bool is_above =
+        is_above_pending(held->count - held->asked.count, held->bytes - held->asked.bytes) ||
+        held_memory(held) > HELD_MEMORY_MAX;
+
+    if (!is_above_pending(held->count, held->bytes))
+        return is_above;
+    for (uint32_t i = held_next(held, 0); i != NO_AUTHOR && !is_above; i = held_next(held, i + 1)) {
+        struct held_amount sum = {0};
+
+        for (uint32_t j = i; j != NO_AUTHOR; j = held_next(held, j + 1)) {
+            const struct author *author = node->authors.items[j];
+
+            if (memcmp(author->stored.key, node->authors.items[i]->stored.key, GOSSIP_KEY_SIZE) ==
+                0)
+                sum = (struct held_amount){sum.count + author->held_count,
+                                           sum.bytes + author->held_bytes};
+        }
+        is_above = is_above_pending(sum.count, sum.bytes);
+    }
+    return is_above;
+}
 
 static void check_entry(struct checker *checker, unsigned number, const char *what, uint32_t author,
                         uint64_t shown, uint64_t held)
@@ -131,8 +163,8 @@ static void check_state(struct checker *checker, unsigned number, struct gossip 
     check_clock(checker, number, gossip_clock(gossip));
     gossip_stats(gossip, &stats);
     checker->stats.checks += 4;
-    if (stats.held_events > GOSSIP_PENDING_EVENTS || stats.held_bytes > GOSSIP_PENDING_BYTES ||
-        stats.runs_held > GOSSIP_RUNS_HELD || stats.runs_bytes > GOSSIP_RUNS_BYTES)
+    if (holds_too_much(gossip->node) || stats.runs_held > GOSSIP_RUNS_HELD ||
+        stats.runs_bytes > GOSSIP_RUNS_BYTES)
         checker_report(checker, INVARIANT_BOUNDS,
                        "n%u holds back %" PRIu64 " events of %" PRIu64 " bytes and %" PRIu64
                        " runs of %" PRIu64 " bytes; %d, %d, %d and %d are allowed",
