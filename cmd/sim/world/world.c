@@ -12,6 +12,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/sim/world/standin.h"
 #include "cmd/sim/world/world_state.h"
+#include "gossip/base/least.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
 #include "gossip/members/presence.h"
@@ -20,6 +21,8 @@
 
 enum {
     EXAMINE_EVERY = 1000,
+    /* In a large world each node has done little after so many steps. It gets this many. */
+    EXAMINE_NODE_STEPS = 50,
     SMALL_STORE = 2000,   /* Events. */
     RUNS_AT_ONCE = 2000,  /* A node that runs more often in one millisecond spins. */
     STEPS_MAX = 20000000, /* If nodes run more often in a day, something feeds on itself. */
@@ -196,7 +199,8 @@ struct world *world_create(const struct world_options *options)
     if (world->options.nodes_max == 0)
         world->options.nodes_max = 2 * options->nodes + 1;
     if (world->options.examine_every == 0)
-        world->options.examine_every = EXAMINE_EVERY;
+        world->options.examine_every =
+            most(EXAMINE_EVERY, (uint64_t)EXAMINE_NODE_STEPS * options->nodes);
     world->crypto = options->crypto == WORLD_STANDIN ? standin_crypto() : remembering_crypto();
     world->lots = (struct splitmix){options->seed};
     world->next_port = FIRST_PORT;

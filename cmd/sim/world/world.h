@@ -68,10 +68,11 @@ struct world_options {
                         the address. */
     uint64_t checkpoint_pages; /* SQLite copies its log into the database once the log has so many
                                   pages; 0: as shipped. */
-    uint64_t counted;       /* New nodes start with these counts of boots, deliveries and boxes. */
-    bool unchecked;         /* There is no checker. */
-    bool stopped;           /* world_create() does not start the nodes. */
-    uint64_t examine_every; /* Steps between two examinations of all stores; 0: 1000. */
+    uint64_t counted; /* New nodes start with these counts of boots, deliveries and boxes. */
+    bool unchecked;   /* There is no checker. */
+    bool stopped;     /* world_create() does not start the nodes. */
+    /* Steps between two examinations of all stores; 0: 50 for each node, and at least 1000. */
+    uint64_t examine_every;
     bool goes_on; /* The run goes on after a violation; from then on the checker judges nothing. */
     uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* As in gossip_options. */
     uint32_t pack_least;  /* Most processes pack lists of so many authors; 0: as real nodes. */
