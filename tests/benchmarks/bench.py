@@ -100,6 +100,18 @@ class Bench(unittest.TestCase):
         self.assertRegex(tables, r"(?s)over --api.*\d")
         self.assert_nothing_is_left()
 
+    def test_many_writers(self) -> None:
+        with self.start("writers") as process:
+            tables, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        drawn = subprocess.run([sys.executable, ROOT / "scripts/bench", "histories", "--build", BUILD, "--seeds", "8",
+                                "--set", "events=500", "--set", "writers=30"], capture_output=True, text=True, check=False)
+        if drawn.returncode == 77:
+            self.skipTest(drawn.stdout)
+        self.assertRegex(tables, r"\d of one writer")
+        self.assertRegex(drawn.stdout, r"(?m)^ +8 +30 +500 .*( +\d+\.\d\d){4}$")
+        self.assert_nothing_is_left()
+
     def test_everyday_work_against_another_build(self) -> None:
         with self.start("--against", BUILD, "everyday") as process:
             tables, errors = process.communicate()

@@ -21,6 +21,7 @@ import large_store
 import serf
 import shaped
 import slow_disk
+import writers
 from place import CannotRun, Failure, end_with_parent
 
 NODES = 10
@@ -79,6 +80,7 @@ class Part:
 
 GOSSIP = "gossip"
 OTHER_BUILD = "the other build"
+ONE_WRITER = "one writer"
 
 # By the names that cluster.py gives them.
 CLUSTER_COLUMNS = {
@@ -119,6 +121,13 @@ PARTS = {
         Column("batches of one client: gets", f"times those of {cluster.MANY} clients"),
         Column("pruning beside 100 puts/s", "% of the rate of putting"),
         Column("a put meanwhile: p99", "ms"),
+    ]),
+    "writers": Part(f"200,000 puts by {writers.USUAL_WRITERS} writers in turns", [
+        Column("a join", "s", ONE_WRITER),
+        Column("its bytes", "times those of an export"),
+        Column("keys", "s", ONE_WRITER),
+        Column("a sorted view", "s", ONE_WRITER),
+        Column("pruning", "s", ONE_WRITER),
     ]),
     "port": Part(f"Gets of {cluster.MANY} clients", [
         Column("over the socket", "gets/s"),
@@ -309,6 +318,14 @@ def gossip_bulk(context: Context) -> Figures:
         view, long_view = bulk.view_ms(node, keys), bulk.view_ms(many, context.sizes.keys)
         pruned, p99_ms = bulk.pruning(node)
         return [view, bulk.view_ms(node, keys), long_view / view, puts, gets, 100 * pruned / rate, p99_ms]
+
+
+def of_writers(count: int) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        need_own_network(context)
+        return [*writers.daily_work(context.programs.parent.parent / "cmd/gossip", context.directory, count,
+                                    2 * context.sizes.stored)]
+    return measure
 
 
 def etcd_bulk(context: Context) -> Figures:
@@ -513,6 +530,8 @@ MEASURES = [
             "signatures"),
     Measure("bulk", GOSSIP, gossip_bulk, "one order of all writes"),
     Measure("bulk", "etcd", etcd_bulk, "signatures"),
+    Measure("writers", GOSSIP, of_writers(writers.USUAL_WRITERS)),
+    Measure("writers", ONE_WRITER, of_writers(1)),
     Measure("port", GOSSIP, gossip_port),
     Measure("wear", GOSSIP, gossip_wear),
     Measure("slow-disk", GOSSIP, of_slow_disk(cluster.Gossip), "one order of all writes"),

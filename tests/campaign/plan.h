@@ -153,6 +153,9 @@ void plan_draw_joint(struct plan *plan, uint64_t seed);
 void plan_draw_access(struct plan *plan, uint64_t seed);
 bool plan_is_single_copy(const struct plan *plan, unsigned node);
 
+/* Draws a plan in which nodes catch up after many have written in turns. */
+void plan_draw_writers(struct plan *plan, uint64_t seed);
+
 /* Limits most nodes of a joint plan that are no parents, and adds a limited rogue. */
 void plan_limited(struct plan *plan, uint64_t seed);
 

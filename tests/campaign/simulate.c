@@ -46,6 +46,7 @@ static const char usage[] =
     "  --access         plain, --retention and --joint by turns, with access links and writers "
     "that\n"
     "                   fill them\n"
+    "  --writers        more writers than a pull can name, and a node that lacks all their events\n"
     "  --fixed-period   idle nodes do not slow down; not with --joint or --access\n"
     "  --budget N       fail after N steps or N datagrams; a low one makes --shrink of a flood "
     "fast\n"
@@ -75,6 +76,7 @@ struct arguments {
     bool joint;
     bool limited;
     bool access;
+    bool writers;
     bool fixed_period;
     const char *keep;
     const char *crypto;
@@ -302,6 +304,8 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
 
     if (arguments->access)
         plan_draw_access(plan, seed);
+    else if (arguments->writers)
+        plan_draw_writers(plan, seed);
     else if (arguments->joint)
         plan_draw_joint(plan, seed);
     else
@@ -390,6 +394,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--joint", &arguments->joint},
         {"--limited", &arguments->limited},
         {"--access", &arguments->access},
+        {"--writers", &arguments->writers},
         {"--fixed-period", &arguments->fixed_period},
     };
 
@@ -464,9 +469,11 @@ static int parse(int argc, char **argv, struct arguments *arguments)
     if (arguments->joint && (arguments->small_disks || arguments->layouts ||
                              arguments->restorable || arguments->no_values))
         return refuse("--joint draws its own features", "give no other kind");
-    if (arguments->access && (arguments->joint || arguments->retention || arguments->small_disks ||
-                              arguments->layouts || arguments->restorable || arguments->no_values))
-        return refuse("--access draws its own features", "give no other kind");
+    if ((arguments->access || arguments->writers) &&
+        ((arguments->access && arguments->writers) || arguments->joint || arguments->retention ||
+         arguments->small_disks || arguments->layouts || arguments->restorable ||
+         arguments->no_values))
+        return refuse("--access and --writers draw their own features", "give no other kind");
     if (arguments->fixed_period && (arguments->joint || arguments->access))
         return refuse("--fixed-period is for bare nodes", "give it without --joint and --access");
     if (arguments->limited && !arguments->joint)
@@ -500,7 +507,7 @@ static int run_seed(const struct arguments *arguments, const char *program, uint
             times_add(plan.late_joiner ? &agreement->joiner : &agreement->calm,
                       result.coverage.converged_ms_max);
             if (!arguments->retention && !arguments->joint && !arguments->access &&
-                !measure_spreading(&plan, seed, agreement))
+                !arguments->writers && !measure_spreading(&plan, seed, agreement))
                 code = EXIT_FAILED;
         }
         fflush(stdout);
@@ -524,10 +531,11 @@ int main(int argc, char **argv)
              arguments.fixed_period ? " --fixed-period" : "",
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
              arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "",
-             arguments.limited  ? " --joint --limited"
-             : arguments.joint  ? " --joint"
-             : arguments.access ? " --access"
-                                : "");
+             arguments.limited   ? " --joint --limited"
+             : arguments.joint   ? " --joint"
+             : arguments.access  ? " --access"
+             : arguments.writers ? " --writers"
+                                 : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
         int result = run_seed(&arguments, program, seed, &sum, &agreement);
 
