@@ -81,7 +81,8 @@ struct author {
     size_t held_count;
     size_t held_bytes;
     struct held_amount held_asked; /* The part of these two that this node has asked for. */
-    size_t usual_size;             /* Of the bodies that came last; 0: none has come in this run. */
+    bool is_trimmed; /* Its queue has lost events for lack of room, and has not run empty since. */
+    size_t usual_size; /* Of the bodies that came last; 0: none has come in this run. */
     /* Only for held.c: links the first authors of each key that has held-back events. */
     struct author *next_holder;
     size_t key_held;                     /* Only for held.c: sum over all authors of the key. */

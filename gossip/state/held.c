@@ -71,8 +71,10 @@ void held_note_asked(struct held *held, struct author *author)
 
 static void uncount(struct held *held, struct author *author, const struct held_event *event)
 {
-    if (--author->held_count == 0)
+    if (--author->held_count == 0) {
         deadlines_set(&held->holders, author->stored.number, UINT64_MAX);
+        author->is_trimmed = false;
+    }
     author->held_bytes -= event->body_size;
     held->count--;
     held->bytes -= event->body_size;
@@ -256,6 +258,7 @@ size_t held_trim(struct held *held, const struct authors *authors, uint32_t *ret
         while ((key = key_above(held, authors, limit)) != NULL) {
             struct author *loser = find_loser(held, authors, key, limit);
 
+            loser->is_trimmed = true;
             held_drop_last(held, loser);
             *ret_author = loser->stored.number;
             if (limit == KEY_BYTES && held->key_bytes > 0 && key->key_held > held->key_bytes)

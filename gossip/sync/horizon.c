@@ -36,7 +36,8 @@ static bool is_crowded(const struct held *held)
 /* Large events fill the room before they reach a horizon. */
 static bool holds_enough(const struct held *held, const struct author *author)
 {
-    return author->held_bytes > (is_crowded(held) ? 0 : held_key_bytes(held) / 2);
+    return author->held_bytes >
+           (author->is_trimmed || is_crowded(held) ? 0 : held_key_bytes(held) / 2);
 }
 
 bool horizon_is_overrun(const struct gossip_node *node, const struct pull *pull)

@@ -14,8 +14,8 @@
  *   2. Then pulls are paced. They ask for each author only up to its horizon: a multiple of 64,
  *      which lies further ahead the more of the last deliveries were that author's.
  *   3. Authors come first that are waited for and hold nothing, beginning with those that the
- *      oldest event waits for. When the room is half full, only authors that hold nothing are asked
- *      for.
+ *      oldest event waits for. If the room is half full, or an author has lost events for
+ *      lack of room, that author is asked for only once it holds nothing.
  *
  * WHY IT PROGRESSES
  *
