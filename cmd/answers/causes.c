@@ -63,6 +63,18 @@ const char *cause_of_lost_directory(const struct subject *subject, struct tellin
     return DIRECTORY_GONE_REMEDY;
 }
 
+const char *cause_of_hidden_writes(const struct subject *subject, struct telling *telling)
+{
+    size_t count = host_count_hidden_writes(subject->gossip);
+
+    if (count == 0)
+        return NULL;
+    text_print(&telling->cause,
+               "a fork hides %zu of this node's writes, which wait to be written again", count);
+    return "let the node reach another member; if all others are gone for good, `gossip remove` "
+           "them";
+}
+
 bool cause_is_disk_low(struct shown_volume volume, const struct gossip_room *room)
 {
     uint64_t low = least(volume.size / 5, LOW_MOST);

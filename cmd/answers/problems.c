@@ -203,6 +203,7 @@ static const struct row rows[] = {
              "it without --join"},
 
     {WARNING_DIRECTORY, "directory-gone", .explain = cause_of_lost_directory},
+    {WARNING_HIDDEN_WRITES, "writes-wait", .explain = cause_of_hidden_writes},
     {WARNING_DISK_LOW, "disk-low", .explain = cause_of_low_disk},
     {WARNING_CLOCK, "clock", .explain = cause_of_clocks},
     {WARNING_OTHER_CLUSTER, "other-cluster", .explain = cause_of_callers},

@@ -134,6 +134,16 @@ enum store_files host_store_files(const struct gossip *gossip, bool looks)
     return builtin_store_files(gossip->options.store, looks);
 }
 
+size_t host_count_hidden_writes(const struct gossip *gossip)
+{
+    return reissue_count_awaiting_member(gossip->node);
+}
+
+size_t host_held_memory(const struct gossip *gossip)
+{
+    return held_memory(&gossip->node->held);
+}
+
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
 {
     return queue_pop_result(gossip, REQUESTER_SERVER, ret_result);

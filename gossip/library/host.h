@@ -131,6 +131,12 @@ void queue_stop(struct gossip *gossip);
 /* As gossip_peer(), but the node does not count the caller as an observer. */
 int host_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret_peer);
 
+/* As reissue_count_awaiting_member(). */
+size_t host_count_hidden_writes(const struct gossip *gossip);
+
+/* As held_memory(). */
+size_t host_held_memory(const struct gossip *gossip);
+
 /* As pace_note_observer(). */
 void host_note_observer(struct gossip *gossip);
 

@@ -103,8 +103,8 @@ static bool lacks_room(const struct gossip_node *node)
  * each peer has shown, in a list, that it has no own event of this node that is missing here. The
  * wait for living peers ends after LEARN_MS. The wait for silent ones is usually shorter; it is
  * needed because the first peer that it meets may have been down when the copies were written. If
- * no peer is alive, the node waits without limit: it can ask nobody, and nobody would read its
- * events.
+ * no member is alive, the node waits without limit: a silent one may have deleted a key that a copy
+ * would bring back. If no other member remains, there is nothing to learn.
  *
  * If no living peer has the first copy, the node writes a second one. Both name the same original.
  */
@@ -133,9 +133,20 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
         waits = true;
         until_ms = most(until_ms, peer_until_ms);
     }
-    if (*ret_is_alone || waits_for_past(node, &reissue->waiting[0]))
+    if (*ret_is_alone)
+        return !waits;
+    if (waits_for_past(node, &reissue->waiting[0]))
         return false;
     return !waits || (reissue->learn_ms != 0 && until_ms <= node->now_ms);
+}
+
+size_t reissue_count_awaiting_member(const struct gossip_node *node)
+{
+    bool is_alone;
+
+    if (node->reissue.waiting_count == 0 || has_learnt(node, &is_alone) || !is_alone)
+        return 0;
+    return node->reissue.waiting_count;
 }
 
 /* When to ask a peer for a list of what it holds: at most once a period. UINT64_MAX: not now. */

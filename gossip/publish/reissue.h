@@ -205,6 +205,9 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
 /* Whether all events of the branches that were fetched have their copies. */
 bool reissue_rests(const struct reissue *reissue);
 
+/* How many events get their copies only when a member answers, or when none remains. */
+size_t reissue_count_awaiting_member(const struct gossip_node *node);
+
 int reissue_time(struct gossip_node *node);
 uint64_t reissue_deadline(const struct gossip_node *node);
 void reissue_check(const struct gossip_node *node, const struct sample *sample);

@@ -3,7 +3,7 @@
  * has given seqs two contents. All that it wrote on either branch is written again, once, whoever
  * holds it and whenever they turn up.
  */
-#include "tests/support/story.h"
+#include "tests/support/story_values.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,6 +12,8 @@
 #include <stdint.h>
 #include <string.h>
 #include <cmocka.h>
+
+#include "gossip/library/host.h"
 
 /* How often word stands in what node shows. */
 static unsigned count_of(struct world *world, unsigned node, const char *word)
@@ -599,9 +601,43 @@ STORY_OF_DISKS(owner_writes_it_again)
 STORY_OF_DISKS(owner_meets_the_unknowing_first)
 STORY_OF_DISKS(holder_is_behind_others)
 
+static bool hides_own_put(struct world *world)
+{
+    return strcmp(story_values(world, 0), "old") == 0;
+}
+
+/* The node loses its peers just after the proof. It waits while one of them is a member. */
+static void last_member_writes_its_copies(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+
+    story_puts(world, 0, "old");
+    story_meet(world);
+    story_back_up(world, 0);
+    story_await(world, 1, 0, story_tells(world, 0, "forgotten"));
+    world_stop(world, 2);
+    story_set_back(world, 0);
+    story_puts(world, 0, "new");
+    world_heal(world);
+    assert_true(world_run_until(world, hides_own_put, STORY_HOUR_MS));
+    world_stop(world, 1);
+    for (unsigned other = 1; other <= 2; other++) {
+        world_run(world, STORY_HOUR_MS);
+        assert_true(hides_own_put(world));
+        assert_true(host_count_hidden_writes(world_gossip(world, 0)) > 0);
+        assert_true(world_evict_by(world, other, 0));
+    }
+    world_run(world, STORY_SECOND_MS);
+    assert_string_equal(story_values(world, 0), "new");
+    assert_int_equal(host_count_hidden_writes(world_gossip(world, 0)), 0);
+    story_end(story);
+}
+STORY_OF_DISKS(last_member_writes_its_copies)
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
+        STORY_TEST(last_member_writes_its_copies),
         STORY_TEST(clone_is_noticed),
         STORY_TEST(counts_are_of_commits),
         STORY_TEST(counts_stay),
