@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <poll.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -50,6 +51,7 @@ enum {
     /* A commit waits for writers at most so long, and at most one part in so many of a sync. */
     GATHER_MS = 5,
     GATHER_PART = 5,
+    MUCH_HELD = 1 << 20,
 };
 
 #define COMES_LATE "the address may come late, as that of a VPN; this waits up to %d s"
@@ -704,6 +706,19 @@ static void log_failure(struct gossip_server *server, int error, const char *nex
     log_end(server->log);
 }
 
+/* glibc keeps small blocks that were freed, and a catch-up may have held megabytes of them. The
+ * heap of another program is not ours to trim. */
+static void give_memory_back(struct gossip_server *server)
+{
+    size_t held = host_held_memory(server->gossip);
+
+#ifdef __GLIBC__
+    if (held == 0 && server->has_held_much && server->is_command)
+        malloc_trim(0);
+#endif
+    server->has_held_much = held > (server->has_held_much ? 0 : MUCH_HELD);
+}
+
 /* Runs the gossip: it commits and sends. Then answers the requests that waited for this. */
 static int run_gossip(struct gossip_server *server, bool is_last)
 {
@@ -725,6 +740,8 @@ static int run_gossip(struct gossip_server *server, bool is_last)
                 http_finish(server->doors[i].http, &result);
     if (error == GOSSIP_OK)
         api_note_turn(server->api);
+    if (error == GOSSIP_OK)
+        give_memory_back(server);
     log_notices(server);
     shares_tend(server->api, server->log);
     for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
@@ -1031,15 +1048,15 @@ static void drain(struct gossip_server *server)
     }
 }
 
-/* The store's explanation of a copy ends with the step. */
+/* The store's explanation of lost files ends with the step. */
 static const char *step_after(enum store_files files, const char *explanation)
 {
     switch (files) {
     case STORE_FILES_STRANDED:
         return "the writes that were only in the lost file are gone, unless other members have "
                "them; run gossip verify, or restore a backup";
-    case STORE_FILES_CHECKPOINTED:
-        return "start the node again, and delete no file of a store that is in use";
+    case STORE_FILES_IN_PLACE:
+    case STORE_FILES_LACKING:
     case STORE_FILES_COPIED:
         return strstr(explanation, "; ") ? strstr(explanation, "; ") + 2 : explanation;
     default:
@@ -1063,7 +1080,7 @@ int server_end(struct gossip_server *server)
     if (error < 0)
         api_fail(server->api, error);
     /* A stop that was asked for has lost nothing then, and needs no step. */
-    if (server->error == GOSSIP_OK && files == STORE_FILES_CHECKPOINTED)
+    if (server->error == GOSSIP_OK && files == STORE_FILES_IN_PLACE)
         error = GOSSIP_OK;
     if (error == GOSSIP_ERR_DAMAGED)
         log_failure(server, error, "run gossip verify");

@@ -66,6 +66,7 @@ struct gossip_server {
     struct loop_turns turns;
     struct syncer syncer;
     bool is_between_requests; /* The gossip runs for the loop, and not for a request. */
+    bool has_held_much;       /* Since the node last held no event back. */
     int error;                /* That has stopped it. */
     char *path;               /* Of the directory, for after a chdir(). */
     struct node_home home;

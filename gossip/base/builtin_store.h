@@ -8,16 +8,18 @@
 
 #include "gossip/store.h"
 
-/* Whether the next start would find what a store saves now. The last three states are final, but a
- * stranded store still reaches one of the last two. */
+/* Whether the next start would find what a store saves now. The last four states are final, but a
+ * stranded store still reaches one of the last three. */
 enum store_files {
     STORE_FILES_KEPT,
     STORE_FILES_MOVED, /* Its whole directory was removed or renamed. Saves go on. */
     /* A file has lost its name, and the rescue has failed. Each save is FULL, also the one that has
      * found the loss, although the open files have that one. */
     STORE_FILES_STRANDED,
-    STORE_FILES_CHECKPOINTED, /* The database has all that the lost log held. Each save is IO. */
-    STORE_FILES_COPIED,       /* A copy beside the store has all. Each save is IO. */
+    /* In these states each save is IO, and the explanation ends with the step to take. */
+    STORE_FILES_IN_PLACE, /* The next start finds all that was acknowledged. */
+    STORE_FILES_COPIED,   /* A copy beside the store has all. */
+    STORE_FILES_LACKING,  /* A file was shortened, or the path leads to an older copy. */
 };
 
 /* A built-in store that can have a table embeds this as its first member. */

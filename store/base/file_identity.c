@@ -90,12 +90,13 @@ bool file_number_read(int directory, const char *name, struct file_number *ret_n
     struct statx status;
     struct stat old_status;
 
-    if (statx(directory, name, AT_SYMLINK_NOFOLLOW, STATX_INO, &status) == 0)
-        *ret_number = (struct file_number){status.stx_ino,
-                                           makedev(status.stx_dev_major, status.stx_dev_minor)};
+    if (statx(directory, name, AT_SYMLINK_NOFOLLOW, STATX_INO | STATX_SIZE, &status) == 0)
+        *ret_number = (struct file_number){
+            status.stx_ino, makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_size};
     else if ((errno == EPERM || errno == ENOSYS) &&
              fstatat(directory, name, &old_status, AT_SYMLINK_NOFOLLOW) == 0)
-        *ret_number = (struct file_number){old_status.st_ino, old_status.st_dev};
+        *ret_number = (struct file_number){old_status.st_ino, old_status.st_dev,
+                                           (uint64_t)old_status.st_size};
     else
         return false;
     return true;

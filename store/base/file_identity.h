@@ -26,6 +26,7 @@ int file_identity_read(const char *path, struct file_identity *ret_identity,
 struct file_number {
     uint64_t inode;
     uint64_t device;
+    uint64_t size; /* When the number was read. It is no part of the number. */
 };
 
 /* Looks a name up in an open directory, and follows no link. Returns false with errno. Unlike

@@ -220,6 +220,13 @@ int node_files_check(int directory, const char *path, struct complaint *complain
                              "%s is not a node yet, because `gossip join` has not come to its end "
                              "there; repeat that command, with the same invitation",
                              path);
+    if (!has_key && node_files_has(directory, path, DIRECTORY_STORE RESCUED_ENDING, complaint) == 1)
+        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
+                             "%s has lost its " DIRECTORY_KEY
+                             ", but the node has saved its data in " DIRECTORY_STORE RESCUED_ENDING
+                             " there; put the key back and `gossip restore` that file, or rename "
+                             "the file to " DIRECTORY_STORE " and run `gossip recover --new-key`",
+                             path);
     if (node_files_are_shared(directory))
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                              "%s only has a socket of --readers or --writers; name the node's own "

@@ -120,7 +120,9 @@ static int begin_writing(struct sqlite_store *store)
         return store->database.failure;
     if (store->names.state == STORE_FILES_STRANDED)
         return GOSSIP_ERR_FULL;
-    error = sqlite_database_restore_sync(&store->database);
+    error = sqlite_database_check_lengths(&store->database, CHECK_LOG);
+    if (error >= 0)
+        error = sqlite_database_restore_sync(&store->database);
     if (error < 0)
         return error;
     store->is_used = true;
@@ -146,19 +148,32 @@ static bool wants_short_log(const struct sqlite_room *room, const struct gossip_
            (commit->entry_count < LARGE_SLICE || room->limit > 0 || room->headroom > 0);
 }
 
-static int save(struct sqlite_store *store, const struct gossip_commit *commit)
+static int save_and_check(struct sqlite_store *store, const struct gossip_commit *commit)
 {
     int error = begin_writing(store);
 
     if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
+    store->names.acknowledged = sqlite_rows_last_delivery(store->rows);
     error = save_rows(store, commit);
     if (error < 0)
         return error;
     store->has_saved = true;
     if (sqlite_names_check(&store->names, &store->room) > STORE_FILES_MOVED)
         return store->database.failure != GOSSIP_OK ? store->database.failure : GOSSIP_ERR_FULL;
+    store->names.acknowledged = sqlite_rows_last_delivery(store->rows);
     return sqlite_room_end(&store->room, wants_short_log(&store->room, commit));
+}
+
+/* On some file systems, a save fails because its file was deleted. Earlier ones can still be
+ * rescued. */
+static int save(struct sqlite_store *store, const struct gossip_commit *commit)
+{
+    int error = save_and_check(store, commit);
+
+    if (error == GOSSIP_ERR_IO)
+        (void)sqlite_names_check(&store->names, &store->room);
+    return error;
 }
 
 static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
@@ -410,7 +425,8 @@ static enum store_files sqlite_files(struct gossip_store *base, bool looks)
 {
     struct sqlite_store *store = (struct sqlite_store *)base;
 
-    if (!looks || !store->has_saved || sqlite_rows_check_process(store->rows) != GOSSIP_OK)
+    if (!looks || sqlite_rows_check_process(store->rows) != GOSSIP_OK ||
+        (!store->has_saved && sqlite_lengths_check(&store->database.lengths, CHECK_ALL)))
         return store->names.state;
     assert(!store->database.busy);
     return sqlite_names_look(&store->names, &store->room);

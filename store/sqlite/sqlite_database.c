@@ -177,11 +177,32 @@ static int read_error(struct sqlite_database *database)
     return number;
 }
 
+int sqlite_database_check_lengths(struct sqlite_database *database, enum lengths_check check)
+{
+    if (sqlite_lengths_check(&database->lengths, check))
+        return GOSSIP_OK;
+    if (database->lengths.state == LENGTHS_SHORT_LOG)
+        explanation_set(&database->explanation,
+                        "%s-wal: was emptied or shortened while in use, so the writes since the "
+                        "last checkpoint are gone from this store; start the node again, and it "
+                        "fetches those that other members have",
+                        database->path);
+    else
+        explanation_set(
+            &database->explanation,
+            "%s: was emptied or shortened while in use, so the events and values in that part are "
+            "gone from this store; restore a backup, or run `gossip recover`",
+            database->path);
+    return database->failure = GOSSIP_ERR_IO;
+}
+
 /* SQLite may report damage when it could not read. That is IO. */
 int sqlite_database_failed(struct sqlite_database *database, enum sqlite_phase phase, int code)
 {
     int number = system_error(database, phase);
 
+    if (sqlite_database_check_lengths(database, CHECK_ALL) < 0)
+        return GOSSIP_ERR_IO;
     if (sqlite_classify(phase, code, number) == GOSSIP_ERR_DAMAGED && read_error(database) != 0) {
         code = SQLITE_IOERR_READ;
         number = read_error(database);
@@ -411,6 +432,7 @@ static int note_wal_pages(void *context, sqlite3 *db, const char *name, int page
     (void)db;
     (void)name;
     database->wal_pages = (uint64_t)pages;
+    sqlite_lengths_note_commit(&database->lengths, database->wal_pages, database->page_size);
     return SQLITE_OK;
 }
 
@@ -426,6 +448,8 @@ int sqlite_database_count_log(struct sqlite_database *database)
     database->checkpoint_at = database->checkpoint_pages =
         CHECKPOINT_PAGES * SCHEMA_PAGE_SIZE / size;
     sqlite3_wal_hook(database->db, note_wal_pages, database);
+    if (file_system_is_real(database->files))
+        sqlite_lengths_start(&database->lengths, database->db);
     return GOSSIP_OK;
 }
 
@@ -462,15 +486,54 @@ static int cut_log(struct sqlite_database *database)
 /* A write that failed may have left the log with all the room that is needed to copy it. */
 static int checkpoint(struct sqlite_database *database, int mode)
 {
-    int code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
-    bool is_full = code == SQLITE_FULL ||
-                   (code == SQLITE_IOERR_WRITE &&
-                    file_error(system_error(database, PHASE_CHECKPOINTING)) == GOSSIP_ERR_FULL);
-    int cut = is_full ? cut_log(database) : SQLITE_FULL;
+    int frames = 0;
+    int copied = 0;
+    int code;
 
-    if (cut == SQLITE_OK)
-        return sqlite3_wal_checkpoint_v2(database->db, "main", mode, NULL, NULL);
-    return cut == SQLITE_FULL ? code : cut;
+    if (sqlite_database_check_lengths(database, CHECK_ALL) < 0)
+        return SQLITE_IOERR;
+    code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, &frames, &copied);
+    if (code == SQLITE_FULL ||
+        (code == SQLITE_IOERR_WRITE &&
+         file_error(system_error(database, PHASE_CHECKPOINTING)) == GOSSIP_ERR_FULL)) {
+        int cut = cut_log(database);
+
+        if (cut == SQLITE_OK)
+            code = sqlite3_wal_checkpoint_v2(database->db, "main", mode, &frames, &copied);
+        else if (cut != SQLITE_FULL)
+            code = cut;
+    }
+    sqlite_lengths_note_checkpoint(&database->lengths, code == SQLITE_OK && copied == frames);
+    return code;
+}
+
+/* SQLite takes the database's size from its header, so zeros at its end do no harm. */
+int sqlite_database_allocate(struct sqlite_database *database)
+{
+    static const uint8_t zeros[512];
+    sqlite3_file *file = NULL;
+    sqlite3_int64 before = 0;
+    sqlite3_int64 needed;
+    char answer[32];
+    int error = sqlite_database_ask(database, "PRAGMA page_count", answer, sizeof(answer));
+    int code = sqlite3_file_control(database->db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+
+    if (error < 0)
+        return error;
+    if (code == SQLITE_OK)
+        code = file->pMethods->xFileSize(file, &before);
+    if (code != SQLITE_OK)
+        return sqlite_database_failed(database, PHASE_CHECKPOINTING, code);
+    needed = strtoll(answer, NULL, 10) * (sqlite3_int64)database->page_size;
+    for (sqlite3_int64 at = before; at < needed && code == SQLITE_OK; at += (int)sizeof(zeros))
+        code = file->pMethods->xWrite(file, zeros, sizeof(zeros), at);
+    if (code == SQLITE_OK)
+        code = file->pMethods->xSync(file, SQLITE_SYNC_NORMAL);
+    if (code == SQLITE_OK)
+        return GOSSIP_OK;
+    error = sqlite_database_failed(database, PHASE_CHECKPOINTING, code);
+    (void)file->pMethods->xTruncate(file, before); /* That only gives the room back. */
+    return error;
 }
 
 int sqlite_database_copy_log(struct sqlite_database *database)
@@ -517,7 +580,7 @@ void sqlite_database_disconnect(struct sqlite_database *database)
     int code = sqlite3_close(database->db);
 
     assert(code == SQLITE_OK); /* BUSY, if anything: a statement that we have forgotten. */
-    database->db = NULL;
+    database->db = database->lengths.db = NULL;
     if (database->pin >= 0)
         database->files->ops->unlock(database->files, database->pin);
     database->pin = -1;

@@ -8,6 +8,7 @@
 #include "gossip/store.h"
 #include "store/base/explanation.h"
 #include "store/base/files.h"
+#include "store/sqlite/sqlite_lengths.h"
 #include "store/sqlite/sqlite_waiter.h"
 
 #include <stdbool.h>
@@ -44,6 +45,7 @@ struct sqlite_database {
     sqlite_waiter *waiter;     /* NULL: SQLite syncs each commit itself. */
     void *waiter_context;
     bool is_sync_off; /* SQLite may be set not to sync a commit. */
+    struct sqlite_lengths lengths;
     struct explanation explanation;
 };
 
@@ -72,6 +74,14 @@ int sqlite_database_catch_up_sync(struct sqlite_database *database, int error);
 
 /* Call this before any write. Makes sure that SQLite syncs commits itself again. NOMEM. */
 int sqlite_database_restore_sync(struct sqlite_database *database);
+
+/* OK, or IO if somebody has shortened a file. Then failure is set, and explained. Each checkpoint
+ * checks that by itself. */
+int sqlite_database_check_lengths(struct sqlite_database *database, enum lengths_check check);
+
+/* Gives the database's file the size that a checkpoint needs, or leaves it as it was. FULL, IO,
+ * NOMEM. */
+int sqlite_database_allocate(struct sqlite_database *database);
 
 /* Copies the log into the database now, so that the next save uses the log's room again. FULL,
  * DAMAGED, IO, NOMEM. */

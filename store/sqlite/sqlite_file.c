@@ -774,32 +774,46 @@ int sqlite_file_open(struct sqlite_database *database)
 }
 
 /* SQLite reads an "immutable" file without its log. After a crash such a file may seem damaged. */
-int sqlite_file_peek(struct sqlite_database *database, uint8_t ret_key[GOSSIP_KEY_SIZE])
+/* Without locks and in exclusive mode, SQLite keeps the index of the log in memory. */
+int sqlite_file_ask(struct sqlite_database *database, bool reads_log, const char *sql,
+                    char *ret_answer, size_t size)
 {
+    int error = GOSSIP_OK;
+    bool has_log = reads_log && is_beside(database, "-wal", &error);
     sqlite3_str *builder = sqlite3_str_new(NULL);
-    char answer[2 * GOSSIP_KEY_SIZE + 2] = "";
     int code = SQLITE_NOMEM;
-    int error;
-    bool has_log = is_beside(database, "-wal", &error);
     char *name;
 
     sqlite3_str_appendall(builder, "file:");
     for (const char *at = database->path; *at; at++)
         sqlite3_str_appendf(builder, "%%%02x", (unsigned char)*at);
-    sqlite3_str_appendall(builder, "?immutable=1");
+    sqlite3_str_appendall(builder, has_log ? "?vfs=unix-none" : "?immutable=1");
     name = sqlite3_str_finish(builder);
     if (name != NULL)
         code = sqlite3_open_v2(name, &database->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL);
     sqlite3_free(name);
     if (code == SQLITE_OK) /* The file may come from anywhere. */
         code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+    if (code == SQLITE_OK)
+        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    if (code == SQLITE_OK && has_log)
+        code = sqlite3_exec(database->db, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL);
     if (code != SQLITE_OK)
         error = sqlite_database_failed(database, PHASE_OPENING, code);
     else if (error == GOSSIP_OK)
-        error =
-            sqlite_database_ask(database, "SELECT lower(hex(value)) FROM meta WHERE name = 'key'",
-                                answer, sizeof(answer));
+        error = sqlite_database_ask(database, sql, ret_answer, size);
     sqlite_database_disconnect(database);
+    return error;
+}
+
+int sqlite_file_peek(struct sqlite_database *database, uint8_t ret_key[GOSSIP_KEY_SIZE])
+{
+    char answer[2 * GOSSIP_KEY_SIZE + 2] = "";
+    int error;
+    bool has_log = is_beside(database, "-wal", &error);
+
+    if (error == GOSSIP_OK)
+        error = sqlite_file_ask(database, false, SELECT_OWN_KEY, answer, sizeof(answer));
     if (error < 0)
         return error == GOSSIP_ERR_DAMAGED && has_log ? 0 : error;
     return strlen(answer) == (size_t)2 * GOSSIP_KEY_SIZE &&

@@ -70,6 +70,13 @@ int sqlite_file_remove(struct sqlite_database *database);
 int sqlite_file_discard(struct file_system *files, const char *path,
                         struct explanation *explanation);
 
+#define SELECT_OWN_KEY "SELECT lower(hex(value)) FROM meta WHERE name = 'key'"
+
+/* Like sqlite_database_ask(), for a database without a connection, which another process may use.
+ * It changes no file. Unless reads_log, the answer is as of the last checkpoint. */
+int sqlite_file_ask(struct sqlite_database *database, bool reads_log, const char *sql,
+                    char *ret_answer, size_t size);
+
 /* Like sqlite_store_peek(), after sqlite_file_examine(). */
 int sqlite_file_peek(struct sqlite_database *database, uint8_t ret_key[GOSSIP_KEY_SIZE]);
 

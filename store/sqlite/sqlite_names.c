@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,12 +11,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "gossip/base/hex.h"
 #include "store/base/node_files.h"
 #include "store/sqlite/sqlite_backup.h"
 #include "store/sqlite/sqlite_file.h"
 
-enum { PATIENCE_MS = 2000, PAUSE_MS = 10 };
+enum { PATIENCE_MS = 2000, PAUSE_MS = 10, ANSWER_SIZE = 128 };
 
 enum name_state { NAME_OURS, NAME_MISSING, NAME_TAKEN };
 
@@ -40,6 +40,7 @@ static enum name_state look_up(struct watched_name *watched)
         return errno == ENOENT && watched->file.inode != 0 ? NAME_MISSING : NAME_OURS;
     if (watched->file.inode == 0)
         watched->file = found;
+    watched->size = found.size;
     return file_number_is(found, watched->file) ? NAME_OURS : NAME_TAKEN;
 }
 
@@ -118,7 +119,8 @@ int sqlite_names_start(struct sqlite_names *names, struct sqlite_database *datab
         return GOSSIP_OK;
     names->given = resolve_directory(database->files, given);
     names->log_path = file_beside(database->path, "-wal");
-    if (names->given == NULL || names->log_path == NULL)
+    names->written = file_absolute(given);
+    if (names->given == NULL || names->written == NULL || names->log_path == NULL)
         return GOSSIP_ERR_NOMEM;
     snprintf(directory, sizeof(directory), "%.*s",
              (int)(last_part(names->given) - names->given) - 1, names->given);
@@ -151,6 +153,7 @@ void sqlite_names_clear(struct sqlite_names *names)
     if (names->link.name != NULL)
         close(names->link.directory);
     free(names->given);
+    free(names->written);
     free(names->from_parent);
     free(names->log_path);
 }
@@ -176,20 +179,59 @@ static bool find_path(const struct sqlite_names *names, char ret_path[PATH_MAX])
     return false;
 }
 
+enum likeness { LIKENESS_UNKNOWN, LIKENESS_SAME, LIKENESS_OTHER };
+
+/* Asks the open store and the one at path the same question. */
+static enum likeness compare(struct sqlite_database *database, char *path, bool reads_log,
+                             const char *sql)
+{
+    struct sqlite_database other = {.files = database->files, .path = path, .pin = -1};
+    char answers[2][ANSWER_SIZE] = {"", ""};
+
+    if (sqlite_file_ask(&other, reads_log, sql, answers[0], ANSWER_SIZE) < 0 || !*answers[0] ||
+        sqlite_database_ask(database, sql, answers[1], ANSWER_SIZE) < 0 || !*answers[1])
+        return LIKENESS_UNKNOWN;
+    return strcmp(answers[0], answers[1]) == 0 ? LIKENESS_SAME : LIKENESS_OTHER;
+}
+
 /* Somebody may have emptied the directory and made a new node there, which a copy would block. */
 static bool is_of_other_node(struct sqlite_names *names, struct sqlite_database *database)
 {
     char path[PATH_MAX];
-    char own[2 * GOSSIP_KEY_SIZE + 2];
-    uint8_t keys[2][GOSSIP_KEY_SIZE];
-    struct sqlite_database other = {.files = database->files, .path = path, .pin = -1};
 
     return !has_database(names) && find_path(names, path) &&
-           sqlite_file_peek(&other, keys[0]) == 1 &&
-           sqlite_database_ask(database, "SELECT lower(hex(value)) FROM meta WHERE name = 'key'",
-                               own, sizeof(own)) == GOSSIP_OK &&
-           strlen(own) == (size_t)2 * GOSSIP_KEY_SIZE && hex_read(own, GOSSIP_KEY_SIZE, keys[1]) &&
-           memcmp(keys[0], keys[1], GOSSIP_KEY_SIZE) != 0;
+           compare(database, path, false, SELECT_OWN_KEY) == LIKENESS_OTHER;
+}
+
+/* Whether the path leads to a store of this node in another directory, as after a move to another
+ * volume. */
+static bool is_superseded(struct sqlite_names *names, struct sqlite_database *database)
+{
+    struct file_number home;
+    char path[PATH_MAX];
+    struct stat status;
+
+    if (stat(names->written, &status) < 0 ||
+        file_number_is((struct file_number){status.st_ino, status.st_dev}, names->database.file))
+        return false;
+    snprintf(path, sizeof(path), "%.*s.", (int)(last_part(names->written) - names->written),
+             names->written);
+    return file_number_read(AT_FDCWD, path, &home) && !file_number_is(home, names->home.file) &&
+           compare(database, names->written, true, SELECT_OWN_KEY) == LIKENESS_SAME;
+}
+
+/* That store began as a copy of ours. So it has all if it has our records, and our last event under
+ * the same delivery number. */
+static bool successor_has_all(struct sqlite_names *names, struct sqlite_database *database)
+{
+    char sql[320];
+
+    snprintf(sql, sizeof(sql),
+             "SELECT (SELECT count(*) FROM records) || ' ' || coalesce((SELECT "
+             "hex(substr(hash_seal, 1, 32)) FROM events WHERE delivery = %" PRIu64
+             "), (SELECT total(floor) FROM authors))",
+             names->acknowledged);
+    return compare(database, names->written, true, sql) == LIKENESS_SAME;
 }
 
 /* A checkpoint overwrites the database in place. That is safe only if the next start finds that
@@ -199,6 +241,15 @@ static bool may_checkpoint(struct sqlite_names *names)
     return has_database(names) && look_up(&names->log) == NAME_MISSING;
 }
 
+/* No start could finish a checkpoint whose log has no name, so it must not run out of room. */
+static int checkpoint(struct sqlite_database *database)
+{
+    int error =
+        database->failure != GOSSIP_OK ? database->failure : sqlite_database_allocate(database);
+
+    return error < 0 ? error : sqlite_database_copy_log(database);
+}
+
 /* No save follows, so the rescue may have the reserve's room. It works without that too. */
 static void drop_reserve(const struct sqlite_names *names, const struct sqlite_room *room)
 {
@@ -206,7 +257,7 @@ static void drop_reserve(const struct sqlite_names *names, const struct sqlite_r
 }
 
 /* Without the check of the volume, each try would fill the disk for a moment. */
-static int write_copy(struct sqlite_names *names, struct sqlite_room *room, const char *store)
+static int write_copy(struct sqlite_room *room, const char *store)
 {
     struct sqlite_database *database = room->database;
     struct sqlite_backup *backup = NULL;
@@ -215,7 +266,8 @@ static int write_copy(struct sqlite_names *names, struct sqlite_room *room, cons
     struct statvfs volume;
     int result = sqlite_room_measure(room, &usage);
 
-    if (result >= 0 && fstatvfs(names->home.directory, &volume) == 0 && volume.f_blocks > 0 &&
+    snprintf(path, sizeof(path), "%.*s", (int)(last_part(store) - store), store);
+    if (result >= 0 && statvfs(path, &volume) == 0 && volume.f_blocks > 0 &&
         (uint64_t)volume.f_bfree * volume.f_frsize < usage.used + usage.free)
         return GOSSIP_ERR_FULL;
     snprintf(path, sizeof(path), "%s" RESCUED_ENDING, store);
@@ -228,38 +280,90 @@ static int write_copy(struct sqlite_names *names, struct sqlite_room *room, cons
     return result;
 }
 
+static enum store_files strand(struct sqlite_database *database, const char *lost, int error)
+{
+    struct explanation detail = database->explanation;
+
+    explanation_set(&database->explanation, "%s: " FILE_NOT_RESCUED ": %s", lost,
+                    error == GOSSIP_ERR_FULL ? "there is no room" : detail.text);
+    return STORE_FILES_STRANDED;
+}
+
+/* Writes a copy beside path, and explains what has happened to lost. */
+static enum store_files rescue_by_copy(struct sqlite_room *room, const char *path, const char *lost)
+{
+    struct explanation step;
+    int error = write_copy(room, path);
+
+    if (error < 0)
+        return strand(room->database, lost, error);
+    node_files_tell_rescued(path, &step);
+    explanation_set(&room->database->explanation, "%s: was deleted or replaced while in use; %s",
+                    lost, step.text);
+    return STORE_FILES_COPIED;
+}
+
 static enum store_files rescue(struct sqlite_names *names, struct sqlite_room *room)
 {
     struct sqlite_database *database = room->database;
     const char *lost =
         has_database(names) && look_up(&names->log) != NAME_OURS ? names->log_path : names->given;
-    /* While the store was stranded, the names may have come back. */
-    bool is_in_place = may_checkpoint(names) || !sqlite_names_are_lost(names);
-    struct explanation detail = {"its directory cannot be reached by a path"};
     char path[PATH_MAX];
-    int error = GOSSIP_ERR_NOT_FOUND;
 
     drop_reserve(names, room);
-    if (is_in_place || find_path(names, path)) {
-        error = !is_in_place            ? write_copy(names, room, path)
-                : may_checkpoint(names) ? sqlite_database_copy_log(database)
-                                        : GOSSIP_OK;
-        detail = database->explanation;
+    /* While the store was stranded, the names may have come back. */
+    if (may_checkpoint(names) ? checkpoint(database) == GOSSIP_OK : !sqlite_names_are_lost(names)) {
+        explanation_set(
+            &database->explanation,
+            "%s: was deleted or replaced while in use, but all that was acknowledged is in place "
+            "now; start the node again, and delete no file of a store that is in use",
+            lost);
+        return STORE_FILES_IN_PLACE;
     }
-    if (error < 0) {
-        explanation_set(&database->explanation, "%s: " FILE_NOT_RESCUED ": %s", lost,
-                        error == GOSSIP_ERR_FULL ? "there is no room" : detail.text);
-        return STORE_FILES_STRANDED;
+    if (find_path(names, path))
+        return rescue_by_copy(room, path, lost);
+    explanation_set(&database->explanation, "its directory cannot be reached by a path");
+    return strand(database, lost, GOSSIP_ERR_NOT_FOUND);
+}
+
+static enum store_files give_way(struct sqlite_names *names, struct sqlite_room *room)
+{
+    struct sqlite_database *database = room->database;
+    char path[PATH_MAX];
+
+    if (successor_has_all(names, database)) {
+        explanation_set(&database->explanation,
+                        "%s: now leads to a copy of the store, which has all that was "
+                        "acknowledged; start the node again",
+                        names->written);
+        return STORE_FILES_IN_PLACE;
     }
-    if (is_in_place)
-        explanation_set(&detail, "all that was acknowledged is in place now; start again");
-    else
-        node_files_tell_rescued(path, &detail);
-    explanation_set(&database->explanation, "%s: was deleted or replaced while in use; %s", lost,
-                    detail.text);
-    /* With that, closing leaves alone whatever has the names now. */
-    database->failure = GOSSIP_ERR_IO;
-    return is_in_place ? STORE_FILES_CHECKPOINTED : STORE_FILES_COPIED;
+    if (sqlite_names_are_lost(names))
+        return rescue_by_copy(room, names->written, names->written);
+    explanation_set(&database->explanation,
+                    "%s: now leads to a copy of the store that lacks acknowledged writes; to keep "
+                    "them, put the directory of %s in its place before you start the node",
+                    names->written, find_path(names, path) ? path : "the original");
+    return STORE_FILES_LACKING;
+}
+
+/* The events that are gone may have reached peers or programs. A start without the side file opens
+ * an epoch, so that their names are not used again. */
+static enum store_files note_shortening(const struct sqlite_names *names,
+                                        struct sqlite_database *database)
+{
+    struct explanation loss = database->explanation;
+    int directory = openat(names->database.directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    char side[NAME_MAX + 1];
+
+    snprintf(side, sizeof(side), "%s.side", names->database.name);
+    if ((unlinkat(names->database.directory, side, 0) < 0 && errno != ENOENT) || directory < 0 ||
+        fsync(directory) < 0)
+        explanation_set(&database->explanation, "%s; but first make sure that %s is removed",
+                        loss.text, side);
+    if (directory >= 0)
+        close(directory);
+    return STORE_FILES_LACKING;
 }
 
 /* Somebody may be removing the whole directory, which a new file would hinder. A checkpoint makes
@@ -273,7 +377,7 @@ static enum store_files await_names(struct sqlite_names *names, struct sqlite_ro
         if (is_directory_removed(names) || (has_directory_moved(names) && !find_path(names, path)))
             return STORE_FILES_MOVED;
         if (ms == 0 && may_checkpoint(names))
-            (void)sqlite_database_copy_log(room->database);
+            (void)checkpoint(room->database);
         if (ms >= PATIENCE_MS) {
             names->is_given_up = is_of_other_node(names, room->database);
             return names->is_given_up ? STORE_FILES_MOVED : rescue(names, room);
@@ -283,18 +387,46 @@ static enum store_files await_names(struct sqlite_names *names, struct sqlite_ro
     return names->state;
 }
 
+static enum store_files find_state(struct sqlite_names *names, struct sqlite_room *room,
+                                   bool is_thorough)
+{
+    struct sqlite_database *database = room->database;
+    enum store_files state = names->state;
+    bool is_lost = sqlite_names_are_lost(names);
+    /* The look at the names has brought both sizes. */
+    bool is_usual = !is_thorough && !is_lost && state == STORE_FILES_KEPT &&
+                    names->log.size >= database->lengths.log &&
+                    names->database.size >= database->lengths.database;
+
+    if (sqlite_database_check_lengths(database, is_usual ? CHECK_SEAM : CHECK_ALL) < 0)
+        return note_shortening(names, database);
+    if (is_usual || names->is_given_up || database->failure == GOSSIP_ERR_DAMAGED)
+        return state;
+    if (is_superseded(names, database))
+        return give_way(names, room);
+    state = state == STORE_FILES_STRANDED ? rescue(names, room) : await_names(names, room);
+    if (state > STORE_FILES_MOVED || names->is_given_up || !is_thorough)
+        return state;
+    return has_directory_moved(names) ? STORE_FILES_MOVED : STORE_FILES_KEPT;
+}
+
+static enum store_files update(struct sqlite_names *names, struct sqlite_room *room,
+                               bool is_thorough)
+{
+    if (names->is_watching && names->state <= STORE_FILES_STRANDED)
+        names->state = find_state(names, room, is_thorough);
+    /* With that, closing leaves alone whatever has the names now. */
+    if (names->state > STORE_FILES_STRANDED)
+        room->database->failure = GOSSIP_ERR_IO;
+    return names->state;
+}
+
 enum store_files sqlite_names_check(struct sqlite_names *names, struct sqlite_room *room)
 {
-    if (names->is_watching && !names->is_given_up && room->database->failure == GOSSIP_OK)
-        names->state =
-            names->state == STORE_FILES_STRANDED ? rescue(names, room) : await_names(names, room);
-    return names->state;
+    return update(names, room, false);
 }
 
 enum store_files sqlite_names_look(struct sqlite_names *names, struct sqlite_room *room)
 {
-    if (sqlite_names_check(names, room) <= STORE_FILES_MOVED && names->is_watching &&
-        !names->is_given_up)
-        names->state = has_directory_moved(names) ? STORE_FILES_MOVED : STORE_FILES_KEPT;
-    return names->state;
+    return update(names, room, true);
 }

@@ -655,6 +655,11 @@ static int refuse_child(struct sqlite_rows *rows)
     return GOSSIP_ERR_CHILD;
 }
 
+uint64_t sqlite_rows_last_delivery(const struct sqlite_rows *rows)
+{
+    return rows->last_delivery;
+}
+
 int sqlite_rows_check_process(struct sqlite_rows *rows)
 {
     return process_is_child(&rows->process) ? refuse_child(rows) : GOSSIP_OK;

@@ -42,4 +42,7 @@ int sqlite_rows_check(struct sqlite_rows *rows, size_t *part, size_t bytes);
 
 int sqlite_rows_has(struct sqlite_rows *rows, uint32_t author, uint64_t seq);
 
+/* The delivery number of the last event that was committed. */
+uint64_t sqlite_rows_last_delivery(const struct sqlite_rows *rows);
+
 #endif

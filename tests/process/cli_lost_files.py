@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Somebody deletes, moves or replaces the files of a running node.
+"""Somebody deletes, shortens, moves or replaces the files of a running node.
 
 usage: cli_lost_files.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
@@ -21,7 +21,7 @@ import unittest
 from pathlib import Path
 
 from fixture import (CONFIGURATION, INPUT_OUTPUT, NO, OK, PATIENCE, TIMED_OUT, CommandFixture, Connection, gossip,
-                     in_namespaces, wait_until)
+                     in_namespaces, is_sanitized, wait_until)
 
 DATABASE = "store.db"
 LOG = "store.db-wal"
@@ -43,15 +43,15 @@ def replace(path, old):
 class Writer(threading.Thread):
     """Puts keys as fast as it can, until the node refuses one or ends."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, most=float("inf")):
         super().__init__(daemon=True)
         self.connection = Connection(directory)
-        self.acknowledged = []
+        self.acknowledged, self.most = [], most
         self.start()
 
     def run(self):
         with contextlib.closing(self.connection), contextlib.suppress(OSError, http.client.HTTPException):
-            while True:
+            while len(self.acknowledged) < self.most:
                 key = f"k{len(self.acknowledged)}"
                 self.connection.request("PUT", f"/v1/value?key={key}", b"v")
                 answer = self.connection.getresponse()
@@ -161,7 +161,8 @@ class LossTest(Fixture):
         os.mkdir(self.path("above"))
         directory, node = self.started_with_key(directory=self.path("above/n1"))
         os.rename(self.path("above"), self.path("moved"))
-        shutil.copytree(self.path("moved"), self.path("above"), ignore=shutil.ignore_patterns("api.sock"))
+        os.mkdir(self.path("above"))
+        self.init("other", str(directory))
         moved = Path(self.path("moved/n1"))
         os.unlink(moved / "store.db.reserve")
         os.mkdir(moved / "store.db.reserve")
@@ -189,12 +190,120 @@ class LossTest(Fixture):
             self.assertEqual(self.keys_after_start(str(directory)), {"first"})
 
 
+class ShorteningTest(Fixture):
+    def started_again(self, name):
+        """The database has the key `first`. The log is too short for a checkpoint."""
+        directory, node = self.started_with_key(directory=self.path(name))
+        node.end()
+        return directory, self.start(str(directory))
+
+    def shorten(self, name, part, is_stopped):
+        directory, node = self.started_again(f"{name} {part} {is_stopped}")
+        writer = Writer(str(directory), most=120)
+        wait_until(lambda: len(writer.acknowledged) >= 20, "puts are acknowledged")
+        os.truncate(directory / name, int((directory / name).stat().st_size * part))
+        acknowledged, database = len(writer.acknowledged), (directory / DATABASE).read_bytes()
+        if is_stopped:
+            node.process.terminate()
+        else:
+            self.assertNotEqual(gossip("put", "--dir", directory, "late", "1").code, OK)
+        self.assertIn(f"{name}: was emptied or shortened", node.wait_line("event=failed"))
+        self.assertEqual(node.process.wait(PATIENCE), INPUT_OUTPUT)
+        writer.join(PATIENCE)
+        self.assertLessEqual(len(writer.acknowledged), acknowledged + 1, "only one answer was on its way")
+        self.assertEqual((directory / DATABASE).read_bytes(), database)
+        if name == LOG:
+            self.assertIn("first", self.keys_after_start(str(directory)))
+            self.start(str(directory), "--alone-after", "1s")
+            self.publish_anew(directory, "next", r"n1#\w+:2")  # The first event of a new epoch says why.
+
+    def test_nothing_is_acknowledged_or_copied_afterwards(self):
+        for case in [(name, part, is_stopped) for name in (DATABASE, LOG) for part in (0, 0.5) for is_stopped in (True, False)]:
+            with self.subTest(case=case):
+                self.shorten(*case)
+
+    def test_the_own_truncations_raise_no_alarm(self):
+        directory = self.init()
+        node = self.start(directory, "--store-max", "4MiB")
+        for _ in range(3):
+            self.check(gossip("publish", "--dir", directory, "--lines", stdin=(b"x" * 20000 + b"\n") * 30), OK)
+            self.assertEqual(gossip("prune", "--dir", directory, "--keep", "1").code, OK)
+        self.assertEqual(node.end()[0], OK)
+        self.assertEqual(gossip("compact", "--dir", directory).code, OK)
+
+    @in_namespaces("-m")
+    def test_a_rescue_without_room_leaves_the_database_as_it_was(self):
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m", "tmpfs", self.root], check=True)
+        directory, node = self.started_again("n1")
+        self.check(gossip("put", "--dir", directory, "large", "-", stdin=bytes(60000)), OK)
+        database = (directory / DATABASE).read_bytes()
+        os.rename(directory / "store.db.reserve", self.path("reserve"))
+        with contextlib.suppress(OSError):
+            Path(self.path("filler")).write_bytes(bytes(40 << 20))
+        os.unlink(directory / LOG)
+        self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        self.assertEqual((directory / DATABASE).read_bytes(), database)
+
+    def test_a_deleted_log_is_rescued_although_its_sync_fails(self):
+        directory, node = self.started_with_key()
+        if not shutil.which("strace") or is_sanitized():
+            self.skipTest("needs strace, beside which a sanitizer cannot check for leaks")
+        with subprocess.Popen(["strace", "-f", "-p", str(node.process.pid), "-o", os.devnull, "-P", directory.parent / "gone",
+                               "-e", "inject=fsync,fdatasync:error=ENOENT"], stderr=subprocess.PIPE, text=True) as tracer:
+            if "attached" not in tracer.stderr.readline():
+                self.skipTest("strace cannot attach here")
+            os.rename(directory / LOG, directory.parent / "gone")
+            self.assertNotEqual(gossip("put", "--dir", directory, "late", "1").code, OK)
+            self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        self.assertTrue(self.follow_step(node))
+        self.assertIn("first", self.keys_after_start(str(directory)))
+
+
+class MoveTest(Fixture):
+    def move(self, is_written, is_removed):
+        """Copies the directory, and puts a link in its place. A program keeps its connection."""
+        directory, node = self.started_with_key()
+        with contextlib.closing(Connection(str(directory))) as program:
+            program.connect()
+            shutil.copytree(directory, self.path("copy"), ignore=shutil.ignore_patterns("api.sock"))
+            if is_written:
+                self.check(gossip("put", "--dir", directory, "second", "2"), OK)
+            os.rename(directory, self.path("original"))
+            if is_removed:
+                shutil.rmtree(self.path("original"))
+            else:
+                node.wait_line("event=directory-gone")
+            os.symlink("copy", directory)
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                program.request("PUT", "/v1/value?key=late", b"v")
+                self.assertNotEqual(program.getresponse().status, 200)
+        self.assertEqual(node.process.wait(PATIENCE), INPUT_OUTPUT)
+        node.end()
+        self.assertEqual((directory / "store.db.rescued").exists(), is_written and is_removed)
+        return str(directory), node
+
+    def test_a_whole_copy_needs_only_a_start(self):
+        directory, _ = self.move(is_written=False, is_removed=True)
+        self.assertEqual(self.keys_after_start(directory), {"first"})
+
+    def test_writes_that_the_copy_lacks_are_rescued(self):
+        directory, node = self.move(is_written=True, is_removed=True)
+        self.assertTrue(self.follow_step(node))
+        self.assertIn("second", self.keys_after_start(directory))
+
+    def test_an_original_that_is_left_is_named(self):
+        _, node = self.move(is_written=True, is_removed=False)
+        self.assertIn("original/store.db in its place", node.wait_line("event=failed"))
+        self.assertIn("second", self.keys_after_start(self.path("original")))
+
+
 class DirectoryTest(Fixture):
-    def test_init_names_the_copy_that_a_wipe_has_left(self):
+    def test_a_start_and_init_name_the_copy_that_a_wipe_has_left(self):
         node = self.start(self.written())
         for path in Path(node.directory).iterdir():
             path.unlink()
         self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        self.refuse_node(node.directory, CONFIGURATION, "saved its data in store.db.rescued")
         result = gossip("init", "--dir", node.directory)
         self.assertEqual(result.code, OK)
         self.assertIn("store.db.rescued.earlier has all data of an earlier node", result.err)

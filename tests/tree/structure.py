@@ -140,6 +140,7 @@ OTHER_USERS = {
     "store/sqlite/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
     "store/sqlite/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
     "store/sqlite/sqlite_file.c": r"sqlite3\.h",  # Makes, migrates and judges tables, before there are rows.
+    "store/sqlite/sqlite_lengths.c": r"sqlite3\.h",  # Reads bytes through SQLite's own file functions.
     "store/sqlite/sqlite_pack.c": r"sqlite3\.h",  # Copies rows from one connection to another.
     "store/sqlite/sqlite_room.c": r"sqlite3\.h",  # Counts pages, and gives them back.
     "store/sqlite/sqlite_rows.c": r"sqlite3\.h",  # Has the statements.

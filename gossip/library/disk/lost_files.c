@@ -14,7 +14,7 @@ int lost_files_work(struct gossip *gossip)
     bool is_news = state != lost->known;
 
     lost->known = state;
-    if (state == STORE_FILES_CHECKPOINTED || state == STORE_FILES_COPIED)
+    if (state > STORE_FILES_STRANDED)
         return GOSSIP_ERR_IO;
     if (state == STORE_FILES_MOVED && is_news)
         notice_push_kind(gossip, GOSSIP_NOTICE_DIRECTORY_GONE);
