@@ -880,7 +880,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     judge_end(&campaign);
 
     sum_up(&campaign);
-    ret_result->violation = *world_violation(world);
+    ret_result->violation =
+        world->checker == NULL ? *world_violation(world) : *checker_verdict(world->checker);
     ret_result->trace = world_trace(world);
     ret_result->coverage = campaign.coverage;
     writers_destroy(campaign.writers);

@@ -125,6 +125,23 @@ static void test_refused_saves(void **state)
     }
 }
 
+static void test_data_is_judged_after_lesser_violations(void **state)
+{
+    static const enum invariant lesser[] = {INVARIANT_HEALTH, INVARIANT_READY, INVARIANT_TRAFFIC};
+
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        struct town *town = town_create();
+
+        checker_report(town->checker, lesser[i], "first");
+        town_require_sound(town);
+        assert_int_equal(checker_verdict(town->checker)->invariant, lesser[i]);
+        checker_report(town->checker, INVARIANT_DURABLE, "second");
+        assert_int_equal(checker_verdict(town->checker)->invariant, INVARIANT_DURABLE);
+        town_destroy(town);
+    }
+}
+
 /* ---- What is not: each crime is found, by the invariant that it violates. ---- */
 
 /* I1. */
@@ -852,13 +869,21 @@ static void test_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sound),         cmocka_unit_test(test_unknown_outcomes),
-        cmocka_unit_test(test_refused_saves), cmocka_unit_test(test_no_reuse),
-        cmocka_unit_test(test_durable),       cmocka_unit_test(test_monotonic),
-        cmocka_unit_test(test_causal),        cmocka_unit_test(test_closed),
-        cmocka_unit_test(test_bytes),         cmocka_unit_test(test_bounds),
-        cmocka_unit_test(test_order),         cmocka_unit_test(test_disagreement),
-        cmocka_unit_test(test_running_node),  cmocka_unit_test(test_result_of_no_event),
+        cmocka_unit_test(test_sound),
+        cmocka_unit_test(test_unknown_outcomes),
+        cmocka_unit_test(test_refused_saves),
+        cmocka_unit_test(test_data_is_judged_after_lesser_violations),
+        cmocka_unit_test(test_no_reuse),
+        cmocka_unit_test(test_durable),
+        cmocka_unit_test(test_monotonic),
+        cmocka_unit_test(test_causal),
+        cmocka_unit_test(test_closed),
+        cmocka_unit_test(test_bytes),
+        cmocka_unit_test(test_bounds),
+        cmocka_unit_test(test_order),
+        cmocka_unit_test(test_disagreement),
+        cmocka_unit_test(test_running_node),
+        cmocka_unit_test(test_result_of_no_event),
         cmocka_unit_test(test_names),
     };
 

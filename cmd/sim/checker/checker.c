@@ -141,7 +141,9 @@ void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms)
 
 void checker_report(struct checker *checker, enum invariant invariant, const char *format, ...)
 {
-    struct violation *violation = &checker->violation;
+    bool is_deferred = invariant == INVARIANT_HEALTH || invariant == INVARIANT_READY ||
+                       invariant == INVARIANT_TRAFFIC;
+    struct violation *violation = is_deferred ? &checker->deferred : &checker->violation;
     va_list arguments;
 
     if (violation->invariant != INVARIANT_NONE)
@@ -156,6 +158,17 @@ void checker_report(struct checker *checker, enum invariant invariant, const cha
 const struct violation *checker_violation(const struct checker *checker)
 {
     return &checker->violation;
+}
+
+/* A flood that violates the rule on traffic goes on to use up the run's budget. */
+const struct violation *checker_verdict(const struct checker *checker)
+{
+    enum invariant found = checker->violation.invariant;
+
+    return found == INVARIANT_NONE ||
+                   (found == INVARIANT_BOUNDS && checker->deferred.invariant == INVARIANT_TRAFFIC)
+               ? &checker->deferred
+               : &checker->violation;
 }
 
 const struct history *checker_history(const struct checker *checker)

@@ -346,11 +346,15 @@ bool checker_has_fork(const struct checker *checker);
  * holds, and one that can still write has written: each must have been written again, once. */
 void checker_reissues(struct checker *checker, const unsigned *nodes, size_t count);
 
-/* Reports a violation that the caller has seen. Only the first one counts. */
+/* Reports a violation that the caller has seen. Only the first one counts. One of health, readiness
+ * or traffic is deferred: the run goes on, so that its data is still judged. */
 void checker_report(struct checker *checker, enum invariant invariant, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 const struct violation *checker_violation(const struct checker *checker);
+
+/* The same at the end of a run: without another violation, the first deferred one. */
+const struct violation *checker_verdict(const struct checker *checker);
 void checker_stats(const struct checker *checker, struct checker_stats *ret_stats);
 const struct history *checker_history(const struct checker *checker);
 

@@ -152,6 +152,7 @@ struct checker {
     size_t gate_count;
     size_t gate_capacity;
     struct violation violation;
+    struct violation deferred; /* See checker_report(). */
     struct checker_stats stats;
     struct wire_arena arena;
 };
