@@ -113,9 +113,29 @@ GUARD(pause_is_not_taken_for_stuck)
     }
 }
 
+GUARD(own_pause_makes_no_peer_stuck)
+{
+    static const uint8_t unknown[GOSSIP_ID_SIZE] = {1};
+    struct peer *peer;
+    uint64_t usual_ms;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    usual_ms = peer->rtt_ms;
+    lacks_note(n1, peer, unknown, 1, false);
+    pass(n1, STORY_MINUTE_MS);
+    peers_note_answer(&n1->peers, peer, n1->now_ms - STORY_MINUTE_MS, n1->now_ms);
+    lacks_note(n1, peer, unknown, 1, false);
+    pass(n1, usual_ms);
+    peers_note_answer(&n1->peers, peer, n1->now_ms - usual_ms, n1->now_ms);
+    assert_in_range(peer->rtt_ms, 1, 2 * usual_ms);
+    assert_int_not_equal(lacks_judge_ours(n1, peer), GOSSIP_PROGRESS_STUCK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GUARD_TEST(own_pause_makes_no_peer_stuck),
         GUARD_TEST(exchange_shows_who_lacks_what),
         GUARD_TEST(own_full_disk_blames_no_peer),
         GUARD_TEST(events_that_never_come_are_called_stuck),

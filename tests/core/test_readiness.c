@@ -91,9 +91,34 @@ GUARD(first_node_stops_serving_at_an_answer_with_more)
     assert_int_equal(n1->readiness.supply, SUPPLY_LACKING);
 }
 
+GUARD(narrow_peer_is_awaited_although_nothing_comes)
+{
+    for (int is_narrow = 0; is_case(is_narrow, 2); is_narrow++) {
+        struct peer *peer;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        put(n2, NULL);
+        peer->goal.reached = 0;
+        for (int i = 0; i < 100; i++) {
+            pass(n1, STORY_SECOND_MS);
+            pass(n2, STORY_SECOND_MS);
+            lose_mail();
+            exchange(n1, n2);
+        }
+        peer->answers = peer->exchanges;
+        peer->fitness = (struct fitness){.level = is_narrow ? FITNESS_NARROW : FITNESS_WIDE,
+                                         .said_ms = n1->now_ms};
+        n1->readiness.supply = SUPPLY_LACKING;
+        OK(readiness_time(n1));
+        assert_int_equal(n1->readiness.reason == LACKING_PEER_AHEAD, is_narrow);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GUARD_TEST(narrow_peer_is_awaited_although_nothing_comes),
         GUARD_TEST(each_fact_has_its_weight),
         GUARD_TEST(verdict_names_its_rule),
         GUARD_TEST(peer_on_another_branch_counts_as_not_answering),

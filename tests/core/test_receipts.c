@@ -153,9 +153,30 @@ GUARD(member_is_overtaken_only_by_a_forced_floor)
     }
 }
 
+/* A comparison of values with a copy must not count for its original. */
+GUARD(another_file_tells_another_revision)
+{
+    for (int is_copy = 0; is_case(is_copy, 2); is_copy++) {
+        uint64_t before;
+
+        halt(2);
+        before = peer_of(n1, n2)->holdings.revision;
+        n2->amnesia.fingerprint[0] ^= (uint8_t)is_copy;
+        put(n1, NULL);
+        lose_mail();
+        receipts_hurry(n1);
+        OK(receipts_follow(n1));
+        carry(n1, n2, MESSAGE_RECEIPT_ASK);
+        commit(n2);
+        assert_int_equal(carry(n2, n1, MESSAGE_RECEIPT), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(peer_of(n1, n2)->holdings.revision != before, is_copy);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GUARD_TEST(another_file_tells_another_revision),
         GUARD_TEST(node_that_is_out_asks_for_no_receipts),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
         GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),
