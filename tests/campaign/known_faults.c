@@ -1,0 +1,150 @@
+/*
+ * The stories of known_failures.txt. Each asserts its way to a situation, and returns whether the
+ * product does the right thing there.
+ *
+ *     known_faults NAME    exits with 0 if it does, and with 1 if not
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "gossip/retention.h"
+#include "tests/campaign/site.h"
+
+enum { OWNER, OTHER, THIRD };
+
+static struct gossip_floor floor_of(struct world *world, unsigned node)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+
+    assert_int_equal(gossip_floor(world_gossip(world, node), &floor), GOSSIP_OK);
+    return floor;
+}
+
+static void write_and_await_pruning(struct world *world, unsigned count, const char *text,
+                                    unsigned pruner)
+{
+    uint64_t seq = 0;
+
+    while (count-- > 0)
+        seq = story_tells(world, OWNER, text);
+    while (floor_of(world, pruner).events + 1 < seq) {
+        assert_true(world_is_sound(world) && world_now(world) < STORY_HOUR_MS);
+        world_run(world, STORY_SECOND_MS);
+    }
+}
+
+static bool has_judged_gap(struct world *world)
+{
+    return floor_of(world, OTHER).gap == GOSSIP_GAP_IGNORED ||
+           floor_of(world, OTHER).gap == GOSSIP_GAP_FORKED;
+}
+
+static bool pruned_fork_is_named(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){.stopped = true});
+
+    for (unsigned i = 0; i < 3; i++) {
+        world_configure(world, i, i == OTHER ? "keep = 1\n" : "keep = 1\nabsent-after = 1m\n");
+        world_start(world, i);
+    }
+    story_tells(world, OWNER, "common");
+    story_meet(world);
+    story_back_up(world, OWNER);
+    story_back_up(world, THIRD);
+    write_and_await_pruning(world, 3, "forgotten", OTHER);
+    story_set_back(world, OWNER);
+    story_set_back(world, THIRD);
+    story_part_all(world);
+    story_link(world, OWNER, THIRD);
+    write_and_await_pruning(world, 8, "anew", OWNER);
+    write_and_await_pruning(world, 1, "anew", THIRD);
+    world_heal(world);
+    assert_true(world_run_until(world, has_judged_gap, STORY_HOUR_MS));
+    return floor_of(world, OTHER).gap == GOSSIP_GAP_FORKED;
+}
+
+static bool has_copied(struct world *world)
+{
+    return story_stats(world, OWNER).reissued == 2;
+}
+
+static bool has_taken_back(struct world *world)
+{
+    return strcmp(story_values(world, OWNER), "theirs") != 0 && world_agrees(world);
+}
+
+static bool put_returns_after_an_eviction(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+
+    story_puts(world, OWNER, "old");
+    story_meet(world);
+    story_back_up(world, OWNER);
+    world_isolate(world, THIRD);
+    story_puts(world, OWNER, "new");
+    story_await(world, OTHER, OWNER, 2);
+    story_puts(world, OTHER, "theirs");
+    story_set_back(world, OWNER);
+    story_tells(world, OWNER, "forks");
+    world_heal(world);
+    assert_true(world_run_until(world, has_copied, STORY_HOUR_MS));
+    assert_string_equal(story_values(world, OWNER), "theirs");
+    assert_true(world_evict_by(world, OTHER, THIRD));
+    world_rejoin(world, THIRD);
+    assert_true(world_run_until(world, has_taken_back, STORY_HOUR_MS));
+    return strcmp(story_values(world, OWNER), "new") == 0;
+}
+
+/* The time is that which I6 allows for so many bytes. */
+static bool star_on_2g_agrees_in_time(struct story *story)
+{
+    enum { NODES = 4, EVENTS = 40, SIZE = 16384 };
+    static const char payload[SIZE];
+    struct world *world = story_begin(story, NODES);
+
+    story_part_all(world);
+    for (unsigned i = 1; i < NODES; i++)
+        story_link(world, OWNER, i);
+    virtual_network_set_access(world_network(world), OWNER, &access_profiles[ACCESS_2G]);
+    for (unsigned i = 0; i < EVENTS; i++)
+        assert_true(world_publish(world, OWNER, payload, SIZE));
+    story_await(world, OWNER, OWNER, EVENTS);
+    if (world_run_until(world, world_agrees, (240 + EVENTS) * STORY_SECOND_MS))
+        return true;
+    assert_true(world_run_until(world, world_agrees, STORY_HOUR_MS));
+    return false;
+}
+
+int main(int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        bool (*is_right)(struct story *story);
+    } stories[] = {
+        {"pruned_fork_is_named", pruned_fork_is_named},
+        {"put_returns_after_an_eviction", put_returns_after_an_eviction},
+        {"star_on_2g_agrees_in_time", star_on_2g_agrees_in_time},
+    };
+
+    for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {
+        struct story story = {.seed = 1, .store = WORLD_SQLITE};
+        bool is_right;
+
+        if (strcmp(argv[1], stories[i].name) != 0)
+            continue;
+        is_right = stories[i].is_right(&story);
+        world_destroy(story.world);
+        puts(is_right ? "it is right" : "the fault shows");
+        return !is_right;
+    }
+    fputs("usage: known_faults NAME\n", stderr);
+    return 2;
+}
