@@ -39,6 +39,10 @@ enum {
     WIRE_HASHES_ENTRY_SIZE = 8 + GOSSIP_HASH_SIZE, /* seq and hash of an event. */
 };
 
+/* In a pull, a record id whose bytes from this one on are zero asks for the records from there on.
+ * Versions before 0.3.0 find no such record. */
+enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
+
 struct wire_bytes {
     const uint8_t *data; /* NULL: the field is absent. */
     size_t size;

@@ -3,13 +3,13 @@
 #include "gossip/history/coverage.h"
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/members/report_rounds.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/neighbours.h"
 #include "gossip/sync/relay.h"
-#include "gossip/sync/reports.h"
 
 enum {
     /* The limit for a peer on a lossy link. If every third exchange fails, three misses in a row
@@ -274,7 +274,7 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     peer_note_lost(peer, GOSSIP_PEER_SILENT);
     peer->presence.silent_ms = node->now_ms;
     node_hearing_changed(node);
-    reports_note_loss(node);
+    report_rounds_note_loss(node);
     if (presence_has_ended(peer))
         peer->presence.quiet_ms = 0; /* No firewall is to blame. */
     else

@@ -12,10 +12,6 @@ enum { NEEDED_RECORDS_MAX = 24 };
  * part is often on its way. */
 enum { GAP_PATIENCE_MS = 40 };
 
-/* In a pull, a record id whose bytes from this one on are zero asks for the records from there on.
- * Versions before 0.3.0 find no such record. */
-enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
-
 /* Asks peer for what is needed, unless it is here already or another peer is being asked for it.
  * records are ids of GOSSIP_ID_SIZE bytes each. NOMEM. */
 int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs, size_t count,

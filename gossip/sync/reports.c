@@ -8,6 +8,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
+#include "gossip/members/report_rounds.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
@@ -23,7 +24,6 @@ enum {
     MEMBER_SIZE_MAX = 2 + (2 + AUTHORS_MAX) * VARINT_MAX_SIZE,
     AGE_UNIT_MS = 128,
     HOPS = 16, /* An urgent question is passed on for at most this many hops. */
-    ROUND_MS = 60000,
     ABSENT_ROUND_MS = 30 * 60000,
     PRUNING_PERIODS = 4,
     SURE_PERIODS = 30,
@@ -104,28 +104,10 @@ static bool has_bit(const uint8_t *bits, size_t size, size_t bit)
     return bit / 8 < size && (bits[bit / 8] >> bit % 8 & 1) != 0;
 }
 
-/* The longest time between two questions about a member that we do not hear. */
-static uint64_t member_round_ms(const struct gossip_node *node, const struct peer *member)
-{
-    uint64_t limit_ms =
-        least(node->options.absent_ms, absence_limit_ms(node, &member->certificate));
-
-    return most(least(ROUND_MS, limit_ms / 4), node->options.period_ms);
-}
-
-/* Whether the regular rounds still ask about a member. News over many hops can be late, so they go
- * on for four rounds past its limit of absence. */
-static bool is_in_rounds(const struct gossip_node *node, const struct peer *member)
-{
-    return holdings_takes_part(member) &&
-           absence_ms(node, member) <
-               absence_limit_ms(node, &member->certificate) + 4 * member_round_ms(node, member);
-}
-
 static bool is_unheard(const struct gossip_node *node, const struct peer *member, enum scope scope)
 {
     return member->state != GOSSIP_PEER_ALIVE &&
-           (scope == SCOPE_ALL ? holdings_takes_part(member) : is_in_rounds(node, member));
+           (scope == SCOPE_ALL ? holdings_takes_part(member) : report_rounds_include(node, member));
 }
 
 /* Whether the member may lack some of our events or records. */
@@ -156,11 +138,11 @@ static bool any_member(const struct gossip_node *node, enum scope scope, bool on
  * absent just because we did not ask. */
 static uint64_t round_ms(const struct gossip_node *node)
 {
-    uint64_t ms = least(ROUND_MS, node->options.absent_ms / 4);
+    uint64_t ms = least(REPORT_ROUND_MS, node->options.absent_ms / 4);
 
     for (size_t i = 0; i < node->peers.current_count; i++) {
         if (is_unheard(node, node->peers.items[node->peers.current[i]], SCOPE_PRESENT))
-            ms = least(ms, member_round_ms(node, node->peers.items[node->peers.current[i]]));
+            ms = least(ms, report_rounds_pause_ms(node, node->peers.items[node->peers.current[i]]));
     }
     return most(ms, node->options.period_ms);
 }
@@ -296,18 +278,6 @@ static struct peer *informant_of(const struct gossip_node *node, const struct pe
     struct peer *informant = node->peers.items[member->reported.informant];
 
     return presence_is_reported(node, member) && may_ask(informant) ? informant : NULL;
-}
-
-void reports_note_loss(struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.current_count; i++) {
-        const struct peer *member = node->peers.items[node->peers.current[i]];
-
-        if (is_unheard(node, member, SCOPE_ALL) && !is_in_rounds(node, member)) {
-            reports_soon_of_all(node);
-            return;
-        }
-    }
 }
 
 /* Whether a neighbour hears only us, and so can report on nobody. An old version may hear a
@@ -492,7 +462,7 @@ int reports_time(struct gossip_node *node)
                any_member(node, SCOPE_PRESENT, true)) {
         result = ask_about(node, SCOPE_PRESENT, 0, true);
         reports->pruning_ms = node->now_ms + reports->pause_ms;
-        reports->pause_ms = least(2 * reports->pause_ms + pruning_ms, ROUND_MS);
+        reports->pause_ms = least(2 * reports->pause_ms + pruning_ms, REPORT_ROUND_MS);
     }
     if (reports->due_ms == 0)
         reports->due_ms =
@@ -538,7 +508,8 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
     unsigned flags = holdings->records == node->records.count ? HAS_RECORDS : 0;
     /* Just after a cut, the asker may not know of it, and would read HAS_EVENTS as including the
      * events that were cut off. So we leave that flag out for a round. */
-    bool is_cut_new = node->reports.cut_ms != 0 && node->now_ms - node->reports.cut_ms < ROUND_MS;
+    bool is_cut_new =
+        node->reports.cut_ms != 0 && node->now_ms - node->reports.cut_ms < REPORT_ROUND_MS;
 
     if (holdings->has_receipt)
         flags |= HAS_TOLD | (holdings->flags & RECEIPT_KEEPS_EVENTS ? KEEPS_EVENTS : 0) |
@@ -738,7 +709,7 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
 {
     /* A report counts for 3.5 rounds, because two answers in a row may be lost, and the neighbour's
      * rounds may be slower than ours. */
-    uint64_t fresh_ms = node->now_ms + member_round_ms(node, member) * 7 / 2;
+    uint64_t fresh_ms = node->now_ms + report_rounds_pause_ms(node, member) * 7 / 2;
     struct reported *reported = &member->reported;
     uint64_t asked_ms = neighbour->reporter.asked_ms;
     uint64_t age_ms = told->age_ms + (node->now_ms - asked_ms);

@@ -58,7 +58,4 @@ uint64_t reports_deadline(const struct gossip_node *node);
 void reports_check(const struct gossip_node *node, const struct sample *sample);
 void reports_clear(struct gossip_node *node);
 
-/* Call this when a neighbour falls silent. We may have missed its news that a member is back. */
-void reports_note_loss(struct gossip_node *node);
-
 #endif

@@ -18,7 +18,6 @@
 #include "gossip/sync/fitness.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/forward.h"
-#include "gossip/sync/pull.h"
 #include "gossip/sync/slots.h"
 #include "gossip/sync/uplink.h"
 #include "gossip/sync/window.h"

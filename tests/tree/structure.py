@@ -85,7 +85,7 @@ PLACES = {folder: {name: (row, circle) for row, circles in enumerate(rows, 1)
 # Do not raise a number: move the function that closes the circle. The check also fails for a number
 # that has become too large.
 LARGEST_CIRCLES = {
-    "gossip/format": 3, "gossip/values": 2, "gossip/members": 5, "gossip/publish": 2, "gossip/sync": 5,
+    "gossip/format": 3, "gossip/values": 2, "gossip/members": 5, "gossip/publish": 2, "gossip/sync": 3,
     "gossip/library": 3, "gossip/library/writes": 4,
     "store/base": 3, "store/memory": 2, "store/virtual": 2,
     "cmd/base": 2, "cmd/answers": 2, "cmd/server/api": 33, "cmd/sim/checker": 10, "cmd/sim/world": 11,
