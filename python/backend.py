@@ -59,7 +59,7 @@ MODULES = {"libsodium": "libsodium-dev", "libprotobuf-c": "libprotobuf-c-dev",
            "sqlite3": "libsqlite3-dev", "libmicrohttpd": "libmicrohttpd-dev",
            "jansson": "libjansson-dev"}
 
-# What every manylinux system has. cmd/server/api/microhttpd.c loads its library by this name.
+# What every manylinux system has. cmd/server/http/microhttpd.c loads its library by this name.
 OF_SYSTEM = re.compile(r"(libc|libm|libdl|librt|libpthread|libgcc_s|ld-linux[\w-]*|ld64)\.so")
 HTTP, SQLITE = "libmicrohttpd.so.12", "libsqlite3.so.0"
 NO_TLS = "libgossip-no-tls.so"

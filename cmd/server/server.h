@@ -5,8 +5,8 @@
 #define CMD_SERVER_H
 
 #include "cmd/client/directory.h"
-#include "cmd/server/api/http.h"
-#include "cmd/server/api/http_tcp.h"
+#include "cmd/server/http/http.h"
+#include "cmd/server/http/http_tcp.h"
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/joins.h"
 #include "cmd/server/node/lan.h"

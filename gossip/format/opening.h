@@ -21,8 +21,8 @@
 
 enum { OPENING_FIRST_SIZE = 4, OPENING_HOPS_MAX = 16 };
 
-/* How far a node is with getting all values for the first time: sync/readiness.h. Stores hold these
- * numbers, so they must not change. */
+/* How far a node is with getting all values for the first time: sync/progress/readiness.h. Stores
+ * hold these numbers, so they must not change. */
 enum fill_stage {
     FILL_UNKNOWN,
     FILL_NEW,   /* The node has met only new nodes, or none. */
@@ -39,7 +39,7 @@ struct opening {
     /* A request for a list leaves no room for these. They are then not written, and read as 0. */
     bool searches; /* The sender can search for records: sync/record_search.h. */
     enum fill_stage stage;
-    uint8_t hops; /* At most OPENING_HOPS_MAX. sync/readiness.h says what they count. */
+    uint8_t hops; /* At most OPENING_HOPS_MAX. sync/progress/readiness.h says what they count. */
 };
 
 /* Writes the signals into a nonce that the caller has filled with random bytes. */

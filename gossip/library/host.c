@@ -12,10 +12,10 @@
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/pace.h"
-#include "gossip/sync/beacons.h"
-#include "gossip/sync/readiness.h"
-#include "gossip/sync/greet.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/contact/beacons.h"
+#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/progress/readiness.h"
+#include "gossip/sync/progress/receipts.h"
 #include "gossip/values/key_index.h"
 
 void host_switch_off(struct gossip *gossip, unsigned without)

@@ -81,7 +81,8 @@ bool ways_are_needed(const struct gossip *gossip);
  * resolves it to itself. Returns how many are left. */
 size_t ways_drop_loopback(struct gossip_address *addresses, size_t count);
 
-/* As in sync/beacons.h. ret_data has room for BEACON_SIZE. Without memory, a beacon is lost. */
+/* As in sync/contact/beacons.h. ret_data has room for BEACON_SIZE. Without memory, a beacon is
+ * lost. */
 bool host_make_beacon(struct gossip *gossip, const struct gossip_address *from, unsigned round,
                       uint8_t *ret_data);
 void host_receive_beacon(struct gossip *gossip, const struct gossip_datagram *datagram);
@@ -174,7 +175,7 @@ bool host_outruns_epochs(const struct gossip *gossip);
 const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,
                                          bool *ret_is_pulled);
 
-/* ---- Faults that only a person can mend: members/symptoms.h and sync/skew.h. ---- */
+/* ---- Faults that only a person can mend: members/symptoms.h and sync/contact/skew.h. ---- */
 
 /* The addresses are lent until the node runs, and NULL without the symptom. */
 struct host_symptoms {
@@ -321,8 +322,8 @@ uint64_t values_revision(const struct gossip *gossip);
 /* Reads the one key of values again, as if only the events of clock counted. IO, DAMAGED, NOMEM. */
 int values_read_as_of(struct gossip_values *values, const struct gossip_vclock *clock);
 
-/* Returns whether the node has its values (sync/readiness.h). If not, this call also asks the peers
- * for what the node needs to know to find that out. */
+/* Returns whether the node has its values (sync/progress/readiness.h). If not, this call also asks
+ * the peers for what the node needs to know to find that out. */
 bool health_poll_values(struct gossip *gossip);
 
 /* Whether the node is new and has only just started, so that views wait for its values before they

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "gossip/library/handle.h"
-#include "gossip/sync/readiness.h"
+#include "gossip/sync/progress/readiness.h"
 
 struct text_notice {
     struct text_notice *next;

@@ -15,7 +15,7 @@
 #include "gossip/members/renewals.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/authentication.h"
+#include "gossip/sync/contact/authentication.h"
 
 uint32_t gossip_generation(const struct gossip *gossip)
 {

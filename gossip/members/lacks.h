@@ -42,7 +42,7 @@ void lacks_end(struct peer *peer);
 /* Whether peer has held other events than ours for longer than a proof takes. */
 bool lacks_suspects_fork(const struct gossip_node *node, const struct peer *peer);
 
-/* Whether we lack events that peer has pruned, and what sync/gap.c is doing about it. */
+/* Whether we lack events that peer has pruned, and what sync/recovery/gap.c is doing about it. */
 enum gossip_gap lacks_noted_gap(const struct gossip_node *node, const struct peer *peer);
 
 /* The gap as users see it: that of lacks_noted_gap(), or FORKED if we and peer hold different

@@ -8,11 +8,11 @@
  * alarm, and may prune events that it needs or even remove it. If we take a dead member for alive,
  * we wait for it in vain. So a node combines three sources:
  *
- *   - Its own exchanges with the member (sync/liveness.c).
+ *   - Its own exchanges with the member (sync/contact/liveness.c).
  *   - Probes. When we lose a member, we ask a few peers to try it. A peer that reaches the member
- *     "vouches" for it by sending us its address (sync/suspicion.c).
+ *     "vouches" for it by sending us its address (sync/contact/suspicion.c).
  *   - Reports. About once a minute we ask neighbours about all members that we do not hear. Reports
- *     travel over many hops, but may be old (sync/reports.c).
+ *     travel over many hops, but may be old (sync/progress/reports.c).
  *
  * Those files send the messages, and leave the facts in struct presence and struct reported. This
  * module only reads the facts. absence.h counts for how long nobody has heard a member.
@@ -21,7 +21,7 @@
  *
  * peer->state says what this node hears itself. A period is one second by default.
  *
- *   UNREACHED -> ALIVE    A greeting proves the member's address and boot (sync/greet.c).
+ *   UNREACHED -> ALIVE    A greeting proves the member's address and boot (sync/contact/greet.c).
  *   ALIVE -> SILENT       It misses three exchanges in a row, each after about a period. Two are
  *                         enough if another peer has missed it too. A bad network allows up to 16.
  *                         In an idle cluster, the first of them may begin 20 s after a death,

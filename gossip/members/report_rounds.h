@@ -1,6 +1,6 @@
 /*
  * How often, and for how long, a node asks its neighbours about a member that it does not hear.
- * sync/reports.h has the questions.
+ * sync/progress/reports.h has the questions.
  */
 #ifndef GOSSIP_REPORT_ROUNDS_H
 #define GOSSIP_REPORT_ROUNDS_H

@@ -11,12 +11,12 @@
  * THE STATES
  *
  *   Differing   Two peers see different hashes for one dot. They search for the first such dot,
- *               and join two seals of the author into a proof (sync/forks.c).
+ *               and join two seals of the author into a proof (sync/fetch/forks.c).
  *   Cut         The proof spreads. At each member, the author's events from that dot on no longer
  *               count, but stay stored (members/cuts.c).
  *   Fetching    The owner collects these "originals" from its own store (stored_branches.c), from
  *               peers (branch_fetch.c), and from what peers have kept of a pruned branch
- *               (sync/pruned_branch.c). fetching is above 0, or pages_ms is in the future.
+ *               (sync/fetch/pruned_branch.c). fetching is above 0, or pages_ms is in the future.
  *   Learning    The lost store may have mended the fork already. So the owner waits until its peers
  *               have shown which of its events they hold: has_learnt().
  *   Writing     In a new epoch, the owner writes a "copy" of each original, and then a list of the

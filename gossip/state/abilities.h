@@ -14,8 +14,8 @@
 struct peer;
 
 enum peer_ability {
-    CAN_ACK,                   /* It acknowledges the parts of an answer: sync/flow.h. */
-    CAN_REPORT,                /* It reports on members that we do not hear: sync/reports.h. */
+    CAN_ACK,    /* It acknowledges the parts of an answer: sync/send/flow.h. */
+    CAN_REPORT, /* It reports on members that we do not hear: sync/progress/reports.h. */
     CAN_READ_SIGNED_ARCHIVES,  /* It imports archives that carry their exporter's signature. */
     CAN_ROUTE,                 /* It handles messages between distant members: members/route.h. */
     CAN_READ_LIMITS,           /* It reads the certificate of a limited member. */
@@ -26,9 +26,9 @@ enum peer_ability {
     CAN_TELL_OF_NEWCOMERS,     /* It tells us when it begins to hear a new member. */
     CAN_REOPEN_PATHS,          /* Told that a member has lost it, it writes to that member. */
     CAN_READ_GOODBYES,         /* It knows the message by which a node says that it stops. */
-    CAN_FORWARD,               /* It passes a writer's events on if that asks: sync/forward.h. */
-    CAN_TELL_TIME,             /* It answers a question about its wall clock: sync/skew.h. */
-    CAN_TAKE_LIGHT_PUSHES,     /* It acks them at once: sync/light.h. */
+    CAN_FORWARD,           /* It passes a writer's events on if that asks: sync/send/forward.h. */
+    CAN_TELL_TIME,         /* It answers a question about its wall clock: sync/contact/skew.h. */
+    CAN_TAKE_LIGHT_PUSHES, /* It acks them at once: sync/send/light.h. */
 };
 
 /* The first version that has the ability, as a GOSSIP_VERSION_NUMBER(). */

@@ -101,10 +101,10 @@ struct author {
     uint8_t asked_id[GOSSIP_ID_SIZE]; /* waits_id and waits_seq, when we last asked for them. */
     uint64_t asked_seq;
 
-    bool came_light;    /* Its last delivered event came by a light push: sync/light.h. */
+    bool came_light;    /* Its last delivered event came by a light push: sync/send/light.h. */
     uint32_t source;    /* The peer that brought its last delivered event. */
     uint64_t requested; /* Its writer has asked us to push the events up to here: forwarder.c. */
-    /* Which peer is asked for its events: sync/claims.h. */
+    /* Which peer is asked for its events: sync/fetch/claims.h. */
     struct claim {
         uint32_t peer;        /* The one that was last asked. */
         uint64_t until_ms;    /* Ask no other peer before then, */

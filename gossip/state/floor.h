@@ -19,7 +19,7 @@ struct floor_marks {
     uint64_t side;
     uint64_t kept;     /* How many events are kept below the floor, such as present values. */
     uint64_t taken;    /* How many floors we have taken. */
-    uint64_t found;    /* How many missing values we have got from peers: sync/audit.h. */
+    uint64_t found;    /* How many missing values we have got from peers: sync/fetch/audit.h. */
     uint64_t measured; /* The delivery number up to which we have added up the sizes of events. */
     uint64_t bytes;    /* The size of the events after passed, up to measured. */
     /* 1: pruned events, or entries on the spare side, still wait to be deleted from the store. */
@@ -112,7 +112,7 @@ enum receipt_flag {
     RECEIPT_TAKES_FLOORS = 2,
     RECEIPT_SHOWS_VALUES = 4,
     RECEIPT_HAS_FLOOR = 8,
-    /* It may lack values below its floor, and accepts them from peers: sync/audit.h. */
+    /* It may lack values below its floor, and accepts them from peers: sync/fetch/audit.h. */
     RECEIPT_TAKES_VALUES = 16,
     RECEIPT_SHARES_LINKS = 32,  /* It answers QUERY_LINKS and QUERY_BARE. */
     RECEIPT_IS_FORCED = 64,     /* As in struct floor_marks. */
@@ -174,7 +174,7 @@ struct holdings {
     uint64_t cuts;     /* A sum over the cuts that it knows. */
     uint32_t version;  /* As in struct gossip_member. */
     bool seems_old;    /* Its version knows no receipts. */
-    /* Its version would misread our floor: see would_copy_again() in sync/pages.c. */
+    /* Its version would misread our floor: see would_copy_again() in sync/send/pages.c. */
     bool misreads_floor;
 
     /* The peer holds a different event than we do under this dot; seq 0: we know of none. */

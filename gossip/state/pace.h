@@ -10,8 +10,9 @@
 /* Call this when something is new: exchanges go back to their usual pace. */
 void node_wake(struct gossip_node *node);
 
-/* Call this for each new event. is_light: it has come by a light push (sync/light.h), or may leave
- * by one. Other events wake the node, and so do all if the program needs to know what peers have.
+/* Call this for each new event. is_light: it has come by a light push (sync/send/light.h), or may
+ * leave by one. Other events wake the node, and so do all if the program needs to know what peers
+ * have.
  */
 void pace_note_event(struct gossip_node *node, bool is_light);
 

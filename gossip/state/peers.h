@@ -54,7 +54,7 @@ enum {
     ASKERS_KEPT = 4, /* Peers that wait for our word on one other peer. */
 };
 
-/* How fast a peer sends what we have asked for: sync/claims.h. */
+/* How fast a peer sends what we have asked for: sync/fetch/claims.h. */
 struct race_entry {
     uint8_t author[GOSSIP_ID_SIZE]; /* Of its last part. */
     uint64_t begun_ms;              /* When the present lap began; 0: no part has come yet. */
@@ -95,7 +95,7 @@ struct pull {
     bool again;       /* We needed more while this pull was open. */
     bool is_kept;     /* That was records: the next pull is kept for them. */
     bool is_light;    /* It asks for what light pushes wait for, so its events wake nobody. */
-    bool is_paced;    /* Each want ends at the horizon of its author: sync/horizon.h. */
+    bool is_paced;    /* Each want ends at the horizon of its author: sync/fetch/horizon.h. */
     bool has_refused; /* A part of the answer was not taken. */
     size_t records;   /* How many records we had when we asked for some; 0: we asked for none. */
     unsigned fails;   /* Pulls in a row that have brought nothing. */
@@ -105,7 +105,7 @@ struct pull {
     uint64_t refused_at;  /* 1 + the peer's revision when we last refused a run of it. */
 };
 
-/* What a peer has promised by being asked, and how far we trust it: sync/claims.h. */
+/* What a peer has promised by being asked, and how far we trust it: sync/fetch/claims.h. */
 struct promise {
     /* Ask no other peer for the same before then. UINT64_MAX: others may be asked. */
     uint64_t until_ms;
@@ -219,7 +219,8 @@ struct presence {
     uint64_t verdict_ms; /* When to decide whether it is silent for everybody; UINT64_MAX: never. */
 };
 
-/* Whether we and one peer relay events for each other: sync/relay.h. All zero: nothing was said. */
+/* Whether we and one peer relay events for each other: sync/send/relay.h. All zero: nothing was
+ * said. */
 struct relay_peer {
     bool agrees;    /* The peer passes on what we push to it. */
     bool delegates; /* We have agreed to pass on what the peer pushes to us. */
@@ -235,7 +236,7 @@ enum forward_fitness {
     FITNESS_UNABLE,  /* It takes no events. */
 };
 
-/* What we and one peer have told each other of our lines: sync/fitness.h. */
+/* What we and one peer have told each other of our lines: sync/send/fitness.h. */
 struct fitness {
     enum forward_fitness level;
     unsigned offers;    /* Our questions about it that the peer has not answered. */
@@ -245,7 +246,7 @@ struct fitness {
     uint64_t rate;      /* Of its uplink, as uplink_rate() has it; 0: it has told none. */
 };
 
-/* A peer as one that could forward for us, or that our forwarder serves: sync/forward.h. */
+/* A peer as one that could forward for us, or that our forwarder serves: sync/send/forward.h. */
 struct forward_peer {
     unsigned failures;    /* As our forwarder or monitor, lately. */
     uint64_t barred_ms;   /* Others come first until then. */
@@ -253,8 +254,8 @@ struct forward_peer {
     uint64_t withheld_ms; /* and since when. */
 };
 
-/* Which new events to pass on to one peer: sync/spread.h. All zero: the peer hears all nodes, and
- * needs every author's events. */
+/* Which new events to pass on to one peer: sync/send/spread.h. All zero: the peer hears all nodes,
+ * and needs every author's events. */
 struct spread_peer {
     /* What the peer has told us. */
     uint8_t *ids; /* Room for GOSSIP_SPREAD_IDS, or NULL. */
@@ -394,13 +395,13 @@ struct peer {
     struct fitness fitness;
     struct forward_peer forward;
     struct lease {
-        uint64_t until_ms; /* Until then we pass its events on: sync/forwarder.h. */
+        uint64_t until_ms; /* Until then we pass its events on: sync/send/forwarder.h. */
     } lease;
     struct peer_budget budget;
     struct holdings holdings;
     struct records_first records_first;
     struct goal goal;
-    enum fill_stage stage;     /* As it has told: sync/readiness.h explains these three. */
+    enum fill_stage stage;     /* As it has told: sync/progress/readiness.h explains these three. */
     uint8_t drained_hops;      /* Within this distance of it, no member has more than it has. */
     uint8_t waiting_hops;      /* So many joins lead from it to an address that has not answered. */
     uint64_t awaited_until_ms; /* Until when readiness waits for it; 0: it is not awaited. */

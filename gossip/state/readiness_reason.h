@@ -1,5 +1,5 @@
 /*
- * The rules of sync/readiness.c, by name. Campaigns count how often each one decides.
+ * The rules of sync/progress/readiness.c, by name. Campaigns count how often each one decides.
  */
 #ifndef GOSSIP_READINESS_REASON_H
 #define GOSSIP_READINESS_REASON_H

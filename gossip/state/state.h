@@ -20,9 +20,9 @@
 #include "gossip/state/senders.h"
 #include "gossip/state/signed_records.h"
 #include "gossip/state/strangers.h"
-#include "gossip/sync/amnesia.h"
-#include "gossip/sync/clone.h"
-#include "gossip/sync/suspicion.h"
+#include "gossip/sync/contact/clone.h"
+#include "gossip/sync/contact/suspicion.h"
+#include "gossip/sync/recovery/amnesia.h"
 
 enum {
     INQUIRIES_MAX = 16,
@@ -80,7 +80,7 @@ struct step {
     bool is_taken;    /* The caller has taken the batch: the next step starts a new one. */
     uint64_t saved_hlc;
     uint64_t box_counter; /* Counter of the box that is being received. */
-    bool is_light;        /* That box is a light push: sync/light.h. */
+    bool is_light;        /* That box is a light push: sync/send/light.h. */
     /* Came with the run of an archive that is being imported. */
     const struct proof_half *imported_witness;
 };
@@ -89,9 +89,9 @@ struct step {
 struct deliveries {
     uint32_t recent[RECENT_DELIVERIES]; /* The authors of the last ones, in a ring. */
     struct senders senders;
-    uint64_t odd_times;        /* How many had a time that hints at a wrong clock: sync/skew.h. */
-    uint32_t odd_author;       /* Of the last of those. */
-    uint64_t last_ttl;         /* The delivery number of the last put that expires. */
+    uint64_t odd_times;  /* How many had a time that hints at a wrong clock: sync/contact/skew.h. */
+    uint32_t odd_author; /* Of the last of those. */
+    uint64_t last_ttl;   /* The delivery number of the last put that expires. */
     struct gossip_vclock told; /* What our own events have named so far. */
     /* Whether told is filled. That happens before the first own event of a boot. */
     bool has_told;
@@ -159,7 +159,7 @@ struct pace {
     uint64_t events_ms;   /* A third of a second for each new event; it runs ahead if many come. */
 };
 
-/* sync/light.h */
+/* sync/send/light.h */
 struct light {
     uint64_t pushed_ms;   /* When a light push last came or left; 0: never. */
     uint64_t due_ms;      /* Of the next check; 0: none is planned. */
@@ -214,7 +214,7 @@ struct uplink {
     unsigned trials;               /* Such trials that have failed in a row. */
     uint64_t patience_ms;          /* See uplink_patience_ms(); 0: it was never measured. */
     uint64_t routine_ms[ROUTINES]; /* When a full line has room for each again. */
-    uint64_t gauged_rate;          /* What sync/gauge.h has found; 0: nothing. */
+    uint64_t gauged_rate;          /* What sync/send/gauge.h has found; 0: nothing. */
     uint64_t full_rate;            /* The greatest capacity since the line last became narrow. */
     uint64_t acked_bytes;          /* By all peers so far. */
     const struct peer *nearest;
@@ -225,7 +225,7 @@ struct uplink {
 
 enum gauge_section { GAUGE_HEAD, GAUGE_BALLAST, GAUGE_TAIL, GAUGE_SECTIONS };
 
-/* sync/gauge.h */
+/* sync/send/gauge.h */
 struct gauge {
     uint64_t due_ms;          /* Of the next train; 0: none is planned. */
     uint64_t name;            /* Of the train that is running; 0: none is. */
@@ -247,14 +247,14 @@ struct gauge {
     uint64_t trusted_ms; /* A rate was dropped, so the next one holds until then. */
 };
 
-/* Looking for a better source of events: sync/claims.h. */
+/* Looking for a better source of events: sync/fetch/claims.h. */
 struct claims {
     uint64_t refused_ms; /* When a peer last sent none of the events that it has; 0: never. */
     unsigned vain_tries; /* Changes of the source in a row that gained nothing. */
     uint64_t try_ms;     /* No change on mere hope before then. */
 };
 
-/* sync/slots.h */
+/* sync/send/slots.h */
 struct slots {
     const struct peer *fed;    /* The first peer that our last push to all was meant for, */
     uint64_t fed_ms;           /* and when that was. */
@@ -263,7 +263,7 @@ struct slots {
     uint64_t takeover_ms;
 };
 
-/* sync/forward.h explains the states. */
+/* sync/send/forward.h explains the states. */
 enum forwarding_state { FORWARDING_DIRECT, FORWARDING_IDLE, FORWARDING_WATCHED };
 
 /* The own events that a peer passes on for us: forward.c. */

@@ -1,6 +1,6 @@
 /*
  * What a node remembers of faults that it cannot mend, so that it can name them.
- * members/symptoms.h and sync/skew.h explain the rules. All zero: nothing was seen.
+ * members/symptoms.h and sync/contact/skew.h explain the rules. All zero: nothing was seen.
  */
 #ifndef GOSSIP_STATE_SYMPTOMS_H
 #define GOSSIP_STATE_SYMPTOMS_H
@@ -35,7 +35,7 @@ struct symptoms {
     unsigned turns;               /* How often these two have followed each other. */
 };
 
-/* Our hello to a boot of a peer that we took for ended: sync/clone.c. */
+/* Our hello to a boot of a peer that we took for ended: sync/contact/clone.c. */
 struct challenge {
     bool is_open;
     uint8_t nonce[GOSSIP_NONCE_SIZE];
@@ -43,7 +43,7 @@ struct challenge {
     uint64_t sent_ms;
 };
 
-/* How the wall clock of one peer stands to ours: sync/skew.c. */
+/* How the wall clock of one peer stands to ours: sync/contact/skew.c. */
 struct skew_peer {
     uint8_t tries;     /* How often we may still ask. */
     bool is_waiting;   /* An answer is welcome, */
@@ -56,7 +56,7 @@ struct skew_peer {
     int64_t ahead_ms; /* Negative: it is behind. */
 };
 
-/* sync/skew.c. */
+/* sync/contact/skew.c. */
 struct skew {
     bool is_wanted; /* The program has asked for a survey, which waits for a peer. */
     bool has_origin;

@@ -8,8 +8,8 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/museum.h"
-#include "gossip/sync/forward.h"
-#include "gossip/sync/receive.h"
+#include "gossip/sync/fetch/receive.h"
+#include "gossip/sync/send/forward.h"
 
 void comparison_start(struct comparison *comparison, size_t room)
 {

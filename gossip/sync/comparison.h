@@ -5,7 +5,7 @@
 #ifndef GOSSIP_COMPARISON_H
 #define GOSSIP_COMPARISON_H
 
-#include "gossip/sync/pull.h"
+#include "gossip/sync/fetch/pull.h"
 
 enum {
     /* Bytes in a digest for entries, after all other fields and the signature. */

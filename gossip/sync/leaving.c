@@ -3,7 +3,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/epoch.h"
-#include "gossip/sync/audit.h"
+#include "gossip/sync/fetch/audit.h"
 
 /* A branch may never come, so the node waits for one only while the mending makes progress. */
 enum { PATIENCE_MS = 5 * 60000 };

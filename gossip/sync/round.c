@@ -7,11 +7,11 @@
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/pace.h"
-#include "gossip/sync/claims.h"
+#include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/exchange.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/liveness.h"
-#include "gossip/sync/uplink.h"
+#include "gossip/sync/fetch/claims.h"
+#include "gossip/sync/send/flow.h"
+#include "gossip/sync/send/uplink.h"
 
 enum {
     /* When a node dies, the node that watches it notices after about this time, and all others some

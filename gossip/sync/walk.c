@@ -6,7 +6,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/sync/comparison.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/pull.h"
+#include "gossip/sync/fetch/pull.h"
 
 enum {
     /* Bytes of a datagram around its message, and of a message around its two fields. */

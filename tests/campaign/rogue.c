@@ -9,7 +9,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
-#include "gossip/sync/flow.h"
+#include "gossip/sync/send/flow.h"
 #include "tests/campaign/rogue_state.h"
 
 enum {

@@ -8,7 +8,7 @@
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/pages.h"
+#include "gossip/sync/send/pages.h"
 
 /* What is wrong with a page. */
 enum flaw { FLAW_WITHHELD, FLAW_SHORT, FLAW_BODY, FLAW_TWICE, FLAW_NOISE, FLAWS };

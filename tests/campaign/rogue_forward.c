@@ -8,7 +8,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/format/ack.h"
 #include "gossip/library/service.h"
-#include "gossip/sync/fitness.h"
+#include "gossip/sync/send/fitness.h"
 
 enum { MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8, FLOODED = 8 };
 

@@ -9,7 +9,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/exchange.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/progress/receipts.h"
 
 enum { MAIL_MAX = 1024, KEYS_MAX = 128 };
 

@@ -5,9 +5,9 @@
 #include "tests/core/halted.h"
 
 #include "gossip/membership.h"
-#include "gossip/sync/fitness.h"
-#include "gossip/sync/light.h"
-#include "gossip/sync/uplink.h"
+#include "gossip/sync/send/fitness.h"
+#include "gossip/sync/send/light.h"
+#include "gossip/sync/send/uplink.h"
 
 enum { FAR_MS = 100, NARROW_RATE = 4000 };
 

@@ -9,7 +9,7 @@
 #include "gossip/format/archive.h"
 #include "gossip/format/proof.h"
 #include "gossip/format/roster.h"
-#include "gossip/sync/serve.h"
+#include "gossip/sync/send/serve.h"
 
 enum { HOUR_MS = STORY_HOUR_MS, DAY_MS = 24 * HOUR_MS, VOID_AUTHORS = 1000 };
 

@@ -6,8 +6,8 @@
 
 #include "cmd/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/reports.h"
+#include "gossip/sync/progress/reports.h"
+#include "gossip/sync/send/flow.h"
 
 enum { REQUEST = 7 };
 

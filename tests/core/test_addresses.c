@@ -4,9 +4,9 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/renewals.h"
-#include "gossip/sync/addresses.h"
-#include "gossip/sync/authentication.h"
-#include "gossip/sync/greet.h"
+#include "gossip/sync/contact/addresses.h"
+#include "gossip/sync/contact/authentication.h"
+#include "gossip/sync/contact/greet.h"
 #include "tests/core/halted.h"
 
 static enum gossip_verdict name_address(enum message_kind kind, const uint8_t *id,

@@ -4,10 +4,10 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/renewals.h"
-#include "gossip/sync/authentication.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/records_first.h"
-#include "gossip/sync/refuse.h"
+#include "gossip/sync/contact/authentication.h"
+#include "gossip/sync/contact/refuse.h"
+#include "gossip/sync/fetch/records_first.h"
+#include "gossip/sync/send/flow.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_members.h"
 

@@ -4,7 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
-#include "gossip/sync/catch_up.h"
+#include "gossip/sync/progress/catch_up.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 

@@ -1,5 +1,5 @@
 /* Which peer is asked for an author. Each case tests one rule, in a halted world (halted.h). */
-#include "gossip/sync/claims.h"
+#include "gossip/sync/fetch/claims.h"
 #include "tests/core/halted_far.h"
 
 static bool is_allowed(const struct gossip_node *other)

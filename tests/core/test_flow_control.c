@@ -4,9 +4,9 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/publish/publish.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/greet.h"
-#include "gossip/sync/spread.h"
+#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/send/flow.h"
+#include "gossip/sync/send/spread.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 

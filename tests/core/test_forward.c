@@ -1,7 +1,7 @@
 /* Which forwarder a writer chooses, and when it gives that up. Each case tests one rule, in a
  * halted world (halted.h). */
-#include "gossip/sync/candidates.h"
-#include "gossip/sync/forward.h"
+#include "gossip/sync/send/candidates.h"
+#include "gossip/sync/send/forward.h"
 #include "tests/core/halted_far.h"
 
 GUARD(narrow_writer_sends_one_copy_to_the_wide_peer)

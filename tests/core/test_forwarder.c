@@ -1,6 +1,6 @@
 /* What a writer can ask of its forwarder. Each case tests one rule, in a halted world (halted.h).
  */
-#include "gossip/sync/forwarder.h"
+#include "gossip/sync/send/forwarder.h"
 #include "tests/core/halted.h"
 
 /* n2 asks n1 to take a step for the events of author, from the first one on. */

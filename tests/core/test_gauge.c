@@ -1,5 +1,5 @@
 /* How a node measures its uplink. Each case tests one rule, in a halted world (halted.h). */
-#include "gossip/sync/gauge.h"
+#include "gossip/sync/send/gauge.h"
 #include "tests/core/halted_far.h"
 
 /* Lets n1 send the train that is due. Returns the number of its questions. */

@@ -1,8 +1,8 @@
 /* When pushes are light, and what follows from their acks. Each case tests one rule, in a halted
  * world (halted.h). */
 #include "gossip/state/pace.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/progress/receipts.h"
+#include "gossip/sync/send/flow.h"
 #include "tests/core/halted_far.h"
 
 GUARD(push_is_light_only_to_far_peers_that_know_it)

@@ -4,8 +4,8 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/presence.h"
-#include "gossip/sync/liveness.h"
-#include "gossip/sync/suspicion.h"
+#include "gossip/sync/contact/liveness.h"
+#include "gossip/sync/contact/suspicion.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 

@@ -3,7 +3,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
-#include "gossip/sync/neighbours.h"
+#include "gossip/sync/send/neighbours.h"
 #include "tests/core/halted.h"
 
 static void note_list(uint64_t counter, size_t missed)

@@ -11,7 +11,7 @@
 #include "gossip/format/roster.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/publish.h"
-#include "gossip/sync/audit.h"
+#include "gossip/sync/fetch/audit.h"
 #include "gossip/values/key_index.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_floors.h"

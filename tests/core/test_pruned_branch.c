@@ -10,9 +10,9 @@
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
+#include "gossip/sync/fetch/pruned_branch.h"
 #include "gossip/sync/leaving.h"
-#include "gossip/sync/pruned_branch.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/progress/receipts.h"
 #include "tests/core/halted.h"
 
 enum { CUT = 3 };

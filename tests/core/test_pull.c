@@ -3,10 +3,10 @@
  * halted world (halted.h).
  */
 #include "cmd/sim/world/world_state.h"
-#include "gossip/sync/pull.h"
-#include "gossip/sync/claims.h"
-#include "gossip/sync/receive.h"
-#include "gossip/sync/serve.h"
+#include "gossip/sync/fetch/claims.h"
+#include "gossip/sync/fetch/pull.h"
+#include "gossip/sync/fetch/receive.h"
+#include "gossip/sync/send/serve.h"
 #include "gossip/library/service.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"

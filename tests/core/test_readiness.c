@@ -4,7 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/holdings.h"
-#include "gossip/sync/readiness.h"
+#include "gossip/sync/progress/readiness.h"
 #include "tests/core/halted.h"
 
 GUARD(each_fact_has_its_weight)

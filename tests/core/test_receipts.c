@@ -5,7 +5,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/history/branch.h"
 #include "gossip/members/holdings.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/progress/receipts.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_members.h"
 

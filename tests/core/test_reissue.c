@@ -16,7 +16,7 @@
 #include "gossip/publish/seen.h"
 #include "gossip/publish/stored_branches.h"
 #include "gossip/renewal.h"
-#include "gossip/sync/greet.h"
+#include "gossip/sync/contact/greet.h"
 #include "gossip/floors/prune.h"
 #include "gossip/values/siblings.h"
 #include "tests/core/counted_reads.h"

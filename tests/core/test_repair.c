@@ -1,5 +1,5 @@
 /* How a node asks for what has not come. Each case tests one rule, in a halted world (halted.h). */
-#include "gossip/sync/repair.h"
+#include "gossip/sync/fetch/repair.h"
 #include "tests/core/halted.h"
 
 /* n1 holds an event of n2 back, whose cause was written by n3. */

@@ -8,9 +8,9 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
-#include "gossip/sync/greet.h"
-#include "gossip/sync/reports.h"
-#include "gossip/sync/neighbours.h"
+#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/progress/reports.h"
+#include "gossip/sync/send/neighbours.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 

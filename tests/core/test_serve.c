@@ -3,8 +3,8 @@
  * halted world (halted.h).
  */
 #include "cmd/sim/world/world_state.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/serve.h"
+#include "gossip/sync/send/flow.h"
+#include "gossip/sync/send/serve.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 

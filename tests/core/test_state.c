@@ -9,7 +9,7 @@
 
 #include "gossip/library/disk/rebuild.h"
 #include "gossip/library/service.h"
-#include "gossip/sync/flow.h"
+#include "gossip/sync/send/flow.h"
 #include "tests/core/halted.h"
 
 static void fill_lasting(struct lasting *ret_copy)

@@ -14,8 +14,8 @@
 #include "gossip/floors/proving.h"
 #include "gossip/floors/prune.h"
 #include "gossip/membership.h"
-#include "gossip/sync/pages.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/progress/receipts.h"
+#include "gossip/sync/send/pages.h"
 #include "tests/format/golden.h"
 
 enum { ALICE = 0, PAGES = 5 };

@@ -20,9 +20,9 @@
 #include "gossip/format/eviction.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
-#include "gossip/sync/audit.h"
-#include "gossip/sync/beacons.h"
-#include "gossip/sync/gap.h"
+#include "gossip/sync/contact/beacons.h"
+#include "gossip/sync/fetch/audit.h"
+#include "gossip/sync/recovery/gap.h"
 #include "gossip/values/key_index.h"
 #include "tests/fuzz/partner.h"
 

@@ -14,11 +14,11 @@
 #include "gossip/library/service.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/state.h"
-#include "gossip/sync/flow.h"
-#include "gossip/sync/fitness.h"
-#include "gossip/sync/forward.h"
-#include "gossip/sync/serve.h"
-#include "gossip/sync/uplink.h"
+#include "gossip/sync/send/fitness.h"
+#include "gossip/sync/send/flow.h"
+#include "gossip/sync/send/forward.h"
+#include "gossip/sync/send/serve.h"
+#include "gossip/sync/send/uplink.h"
 #include "tests/campaign/site.h"
 
 enum { NODES = 10, SITE = NODES - 1, SEEDS = 3, MEGABYTE = 1000000 };

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "gossip/format/datagram.h"
-#include "gossip/sync/relay.h"
+#include "gossip/sync/send/relay.h"
 
 enum {
     NODES = 60,

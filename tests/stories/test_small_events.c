@@ -13,7 +13,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/library/service.h"
 #include "gossip/state/state.h"
-#include "gossip/sync/uplink.h"
+#include "gossip/sync/send/uplink.h"
 #include "tests/campaign/site.h"
 
 enum {

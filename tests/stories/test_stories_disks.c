@@ -17,7 +17,7 @@
 
 #include "cmd/sim/world/standin.h"
 #include "cmd/sim/world/world_state.h"
-#include "gossip/sync/amnesia.h"
+#include "gossip/sync/recovery/amnesia.h"
 #include "gossip/format/datagram.h"
 
 enum { RESTARTS = 2000 };

@@ -9,7 +9,7 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
-#include "gossip/sync/records_first.h"
+#include "gossip/sync/fetch/records_first.h"
 
 #define EVIL_REQUIRE(condition)                                                                    \
     do {                                                                                           \

@@ -40,31 +40,42 @@ HOST = "gossip/library/host.h"
 # higher layer. "" is what stands in the folder itself; a layer has the folders below it.
 LAYERS = {
     "gossip": ["base", "clocks", "format", "state", "values", "history", "members", "publish",
-               "floors", "sync", "", "library"],
+               "floors", "sync/send", "sync/fetch", "sync/contact", "sync/progress", "sync/recovery", "sync", "",
+               "library"],
     "store": ["base", "memory", "sqlite", "observer", "wrappers", "virtual", ""],
-    "cmd": ["base", "args", "answers", "client", "server/invite", "server/node", "server/api",
+    "cmd": ["base", "args", "answers", "client", "server/invite", "server/node", "server/api", "server/http",
             "server", "sim/checker", "sim/world", "sim/script", "sim/judge", "sim/play", "picture",
             "lab/local", "lab/run", "lab/hand", "lab/library", "verbs", ""],
 }
-# The files of gossip/sync/, from the lowest row to the highest. A file calls only files in lower
-# rows, and those in its own string, with which it forms a circle.
-SYNC_ROWS = [
-    ["congestion", "window", "catch_up", "reboot", "records_first", "pruned_branch", "uplink",
-     "skew", "horizon"],
-    ["fitness", "light"],
-    ["claims", "relay", "gauge", "candidates"],
-    ["forwarder", "neighbours"],
-    ["forward", "slots"],
-    ["flow serve", "readiness"],
-    ["spread", "pages"],
-    ["pull", "audit", "authentication"],
-    ["repair"],
-    ["liveness suspicion addresses reports receipts", "receive forks", "refuse"],
-    ["greet clone", "gap", "comparison", "branch_relay"],
-    ["amnesia", "walk", "record_search", "beacons"],
-    ["exchange", "leaving"],
-    ["round"],
-]
+# The files in each folder of gossip/sync/, from the lowest row to the highest. Within its folder, a file
+# calls only files in lower rows, and those in its own string, with which it forms a circle.
+SYNC_ROWS = {
+    "gossip/sync/send": [
+        ["congestion", "window", "uplink"],
+        ["fitness", "light"],
+        ["relay", "gauge", "candidates"],
+        ["forwarder", "neighbours"],
+        ["forward", "slots"],
+        ["flow serve"],
+        ["spread", "pages"],
+    ],
+    "gossip/sync/fetch": [
+        ["records_first", "pruned_branch", "horizon"],
+        ["claims"],
+        ["pull", "audit"],
+        ["repair"],
+        ["receive forks"],
+    ],
+    "gossip/sync/contact": [
+        ["skew", "authentication"],
+        ["liveness suspicion addresses", "refuse"],
+        ["greet clone"],
+        ["beacons"],
+    ],
+    "gossip/sync/progress": [["catch_up"], ["readiness"], ["reports receipts"]],
+    "gossip/sync/recovery": [["reboot"], ["gap", "branch_relay"], ["amnesia"]],
+    "gossip/sync": [["comparison"], ["walk", "record_search"], ["exchange", "leaving"], ["round"]],
+}
 # The same for gossip/library/, where a folder counts as one file.
 LIBRARY_ROWS = [
     ["handle", "notices"],
@@ -78,14 +89,15 @@ LIBRARY_ROWS = [
     ["lifecycle", "host", "recover_floor", "verify_floor"],
     ["renew", "recover", "verify", "archive_check", "order", "author_names", "close"],
 ]
-ROWS = {"gossip/sync": SYNC_ROWS, "gossip/library": LIBRARY_ROWS}
+ROWS = {**SYNC_ROWS, "gossip/library": LIBRARY_ROWS}
 PLACES = {folder: {name: (row, circle) for row, circles in enumerate(rows, 1)
                    for circle in circles for name in circle.split()} for folder, rows in ROWS.items()}
 # How many files the largest circle of calls has in each folder; a folder without a row has no circle.
 # Do not raise a number: move the function that closes the circle. The check also fails for a number
 # that has become too large.
 LARGEST_CIRCLES = {
-    "gossip/format": 3, "gossip/values": 2, "gossip/members": 5, "gossip/publish": 2, "gossip/sync": 3,
+    "gossip/format": 3, "gossip/values": 2, "gossip/members": 5, "gossip/publish": 2,
+    "gossip/sync/send": 2, "gossip/sync/fetch": 2, "gossip/sync/contact": 3, "gossip/sync/progress": 2,
     "gossip/library": 3, "gossip/library/writes": 4,
     "store/base": 3, "store/memory": 2, "store/virtual": 2,
     "cmd/base": 2, "cmd/answers": 2, "cmd/server/api": 33, "cmd/sim/checker": 10, "cmd/sim/world": 11,
@@ -94,8 +106,8 @@ LARGEST_CIRCLES = {
 }
 # Headers that a lower layer includes for the structs that they declare.
 DECLARED_ABOVE = {
-    "gossip/state/state.h": {"gossip/node.h", "gossip/publish/reissue.h", "gossip/sync/amnesia.h",
-                             "gossip/sync/clone.h", "gossip/sync/suspicion.h"},
+    "gossip/state/state.h": {"gossip/node.h", "gossip/publish/reissue.h", "gossip/sync/recovery/amnesia.h",
+                             "gossip/sync/contact/clone.h", "gossip/sync/contact/suspicion.h"},
 }
 EXAMPLE_HEADERS = {"gossip/" + name for name in PUBLIC_HEADERS}
 
@@ -135,7 +147,7 @@ OTHER_USERS = {
     # The owner is json_read.c, which reads the answers.
     "cmd/picture/folder.c": r"jansson\.h",  # Reads the results of experiments.
     # The owner is connections.c, which speaks with clients.
-    "cmd/server/api/microhttpd.c": r"microhttpd\.h",  # Loads the library when a node starts.
+    "cmd/server/http/microhttpd.c": r"microhttpd\.h",  # Loads the library when a node starts.
     # The owner is sqlite_database.c, which has the connection.
     "store/sqlite/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
     "store/sqlite/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
@@ -204,53 +216,53 @@ FIELD_OWNERS = {
                           "reissue.has_forgotten_put", "reissue.has_waiting_copy"],
     "publish/stored_branches": ["reissue.branch_search"],
     "publish/reissue": ["reissue"],
-    "sync/pruned_branch": ["reissue.pages_ms"],
-    "sync/candidates": ["forward_peer.failures", "forward_peer.barred_ms", "forwarding.seek_ms",
+    "sync/fetch/pruned_branch": ["reissue.pages_ms"],
+    "sync/send/candidates": ["forward_peer.failures", "forward_peer.barred_ms", "forwarding.seek_ms",
                         "forwarding.is_around", "forwarding.is_spared"],
-    "sync/gauge": ["gossip_node.gauge", "gauge", "gauge_answers"],
-    "sync/light": ["light", "pace.is_remote"],
-    "sync/forward": ["forwarding", "forward_peer", "forward_watch"],
-    "sync/forwarder": ["gossip_node.to_pass_on", "lease", "author.requested"],
-    "sync/fitness": ["fitness"],
-    "sync/claims": ["claims", "claim", "promise", "trust", "pull_want.trust", "pull_want.number", "race_entry"],
-    "sync/repair": ["repair"],
-    "sync/neighbours": ["spread_peer.ids", "spread_peer.id_count", "spread_peer.counter", "spread_peer.hears_only",
+    "sync/send/gauge": ["gossip_node.gauge", "gauge", "gauge_answers"],
+    "sync/send/light": ["light", "pace.is_remote"],
+    "sync/send/forward": ["forwarding", "forward_peer", "forward_watch"],
+    "sync/send/forwarder": ["gossip_node.to_pass_on", "lease", "author.requested"],
+    "sync/send/fitness": ["fitness"],
+    "sync/fetch/claims": ["claims", "claim", "promise", "trust", "pull_want.trust", "pull_want.number", "race_entry"],
+    "sync/fetch/repair": ["repair"],
+    "sync/send/neighbours": ["spread_peer.ids", "spread_peer.id_count", "spread_peer.counter", "spread_peer.hears_only",
                         "spread_peer.told", "spread_peer.repeat", "spread_peer.has_news",
                         "pace.told_ms", "pace.told_count"],
-    "sync/slots": ["slots", "slot_wait"],
-    "sync/uplink": ["uplink", "second"],
+    "sync/send/slots": ["slots", "slot_wait"],
+    "sync/send/uplink": ["uplink", "second"],
     "floors/diverged": ["reissue.has_diverged"],
     "floors/floor_store": ["floor"],
     "floors/compaction": ["floor.compaction", "floor.compaction_from"],
     "floors/prune": ["floor.still_ms"],
     "floors/raise": ["applied", "floor.copies_passed"],
     "floors/take": ["floor.stage"],
-    "sync/amnesia": ["amnesia", "reboot.noted", "reboot.was_running"],
-    "sync/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp", "holdings.branch_cuts"],
-    "sync/authentication": ["since_start.refused", "strangers"],
-    "sync/clone": ["clone", "gossip_node.clone", "challenge"],
-    "sync/skew": ["skew", "skew_peer"],
-    "sync/beacons": ["beacons"],
-    "sync/flow": ["flows"],
-    "sync/forks": ["inquiries", "inquiry"],
-    "sync/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason", "floor.giver"],
-    "sync/catch_up": ["goals", "goal", "lasting.marks"],
-    "sync/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
-    "sync/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms",
+    "sync/recovery/amnesia": ["amnesia", "reboot.noted", "reboot.was_running"],
+    "sync/fetch/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp", "holdings.branch_cuts"],
+    "sync/contact/authentication": ["since_start.refused", "strangers"],
+    "sync/contact/clone": ["clone", "gossip_node.clone", "challenge"],
+    "sync/contact/skew": ["skew", "skew_peer"],
+    "sync/contact/beacons": ["beacons"],
+    "sync/send/flow": ["flows"],
+    "sync/fetch/forks": ["inquiries", "inquiry"],
+    "sync/recovery/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason", "floor.giver"],
+    "sync/progress/catch_up": ["goals", "goal", "lasting.marks"],
+    "sync/contact/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
+    "sync/contact/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms",
                       "presence.goodbye_ms", "presence.vain_tests", "presence.tested_ms"],
-    "sync/pages": ["gossip_node.pages"],
-    "sync/pull": ["pulls", "pull"],
-    "sync/readiness": ["readiness"],
-    "sync/reboot": ["reboot", "amnesia.reboot"],
-    "sync/receipts": ["receipts", "asking", "since_start.wants_receipts"],
-    "sync/records_first": ["records_first"],
-    "sync/reports": ["reports", "reporter", "reported"],
+    "sync/send/pages": ["gossip_node.pages"],
+    "sync/fetch/pull": ["pulls", "pull"],
+    "sync/progress/readiness": ["readiness"],
+    "sync/recovery/reboot": ["reboot", "amnesia.reboot"],
+    "sync/progress/receipts": ["receipts", "asking", "since_start.wants_receipts"],
+    "sync/fetch/records_first": ["records_first"],
+    "sync/progress/reports": ["reports", "reporter", "reported"],
     "sync/round": ["turns"],
-    "sync/spread": ["spread_gathered"],
-    "sync/suspicion": ["peers.verdict_ms", "presence.vouched_ms", "presence.guesser", "presence.verdict_ms"],
+    "sync/send/spread": ["spread_gathered"],
+    "sync/contact/suspicion": ["peers.verdict_ms", "presence.vouched_ms", "presence.guesser", "presence.verdict_ms"],
 }
 # Fields of a node that only their owner may even read. Others ask it named questions.
-PRIVATE_FIELDS = {"uplink": "sync/uplink"}
+PRIVATE_FIELDS = {"uplink": "sync/send/uplink"}
 # Every module adds to the counters, and to the stamp when it has seen or written an event. A target,
 # like an author and the loose fields of a peer, has no single owner.
 SHARED_FIELDS = {"gossip_node.stats", "gossip_node.hlc", "target"}
@@ -268,10 +280,10 @@ FOREIGN_WRITES = {
     "publish/reissue": ["reissue.has_forgotten_put", "reissue.is_full", "reissue.seek_ms", "reissue.seeks",
                         "reissue.waiting", "reissue.waiting_bytes", "reissue.waiting_count"],
     "sync/comparison": ["gossip_node.have"],  # Only as an exhibit of the museum.
-    "sync/authentication": ["keyring.missed_generation"],
-    "sync/records_first": ["pull.again"],
-    "sync/refuse": ["own_standing.has_untold"],
-    "sync/suspicion": ["reported.fresh_ms"],
+    "sync/contact/authentication": ["keyring.missed_generation"],
+    "sync/fetch/records_first": ["pull.again"],
+    "sync/contact/refuse": ["own_standing.has_untold"],
+    "sync/contact/suspicion": ["reported.fresh_ms"],
     "library/floor_install": ["reissue.is_due"],
 }
 
@@ -468,8 +480,8 @@ def is_above(other, path):
 
 def part(path):
     """The folder of ROWS that a file is in, or None, and the name by which the rows know the file."""
-    folder = "/".join(path.parts[:2])
-    return (folder, Path(path.parts[2]).stem) if folder in ROWS else (None, None)
+    folder = next((folder for folder in ROWS if path.is_relative_to(folder)), None)
+    return (folder, Path(path.relative_to(folder).parts[0]).stem) if folder else (None, None)
 
 
 def breaks_rows(other, path):

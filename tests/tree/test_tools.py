@@ -210,12 +210,14 @@ class Structure(unittest.TestCase):
                 ("gossip", "sync", "attic", 1), ("store", "sqlite", "base", 2),
                 ("cmd", "server/api", "server/node", 2), ("cmd", "server/api", "picture/export", 0),
                 ("cmd", "server/api", "server", 0), ("cmd", "server/api", "lab", 1)]:
-            found = self.faults_of_call(f"{top}/{layer}/u", f"{top}/{high}/pull")
+            found = self.faults_of_call(f"{top}/{layer}/u", f"{top}/{high}/round")
             self.assertEqual(len(found), count, found)
 
     def test_order_of_sync(self):
-        for caller, called, count in [("gap", "pull", 0), ("pull", "gap", 1), ("pull", "audit", 1),
-                                      ("flow", "serve", 0), ("attic", "pull", 1)]:
+        for caller, called, count in [("recovery/gap", "fetch/pull", 0), ("fetch/pull", "recovery/gap", 2),
+                                      ("fetch/pull", "fetch/audit", 1), ("send/flow", "send/serve", 0),
+                                      ("contact/greet", "exchange", 2), ("exchange", "round", 1),
+                                      ("attic", "fetch/pull", 1), ("attic/pull", "fetch/pull", 1)]:
             found = self.faults_of_call(f"gossip/sync/{caller}", f"gossip/sync/{called}")
             self.assertEqual(len(found), count, found)
 

@@ -1,6 +1,6 @@
 /*
- * --lan: when the node broadcasts a beacon (gossip/sync/beacons.h), and on which networks. Each
- * network gets a few in its first two minutes, and then one a minute.
+ * --lan: when the node broadcasts a beacon (gossip/sync/contact/beacons.h), and on which networks.
+ * Each network gets a few in its first two minutes, and then one a minute.
  */
 #ifndef CMD_LAN_H
 #define CMD_LAN_H

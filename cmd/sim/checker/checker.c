@@ -14,7 +14,7 @@
 
 #include "cmd/sim/checker/checker_state.h"
 #include "cmd/base/allocate.h"
-#include "gossip/sync/amnesia.h"
+#include "gossip/sync/recovery/amnesia.h"
 
 static const struct {
     const char *letter;

@@ -10,7 +10,7 @@
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
 #include "gossip/membership.h"
-#include "gossip/sync/authentication.h"
+#include "gossip/sync/contact/authentication.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t) };

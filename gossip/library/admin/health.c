@@ -14,11 +14,11 @@
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/catch_up.h"
-#include "gossip/sync/gap.h"
-#include "gossip/sync/greet.h"
-#include "gossip/sync/readiness.h"
-#include "gossip/sync/skew.h"
+#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/contact/skew.h"
+#include "gossip/sync/progress/catch_up.h"
+#include "gossip/sync/progress/readiness.h"
+#include "gossip/sync/recovery/gap.h"
 
 /* Calls catch_up_pursue(). If that asks for an exchange, makes gossip_run() due at once. */
 static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)

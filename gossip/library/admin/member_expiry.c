@@ -8,7 +8,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/museum.h"
-#include "gossip/sync/reports.h"
+#include "gossip/sync/progress/reports.h"
 
 enum {
     /* The pause between two removals, so that one record can name many members. */

@@ -11,7 +11,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/sync/progress/receipts.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
 enum { MEMBER_LEAST = offsetof(struct gossip_member, away_ms) + sizeof(uint64_t) };

@@ -3,7 +3,7 @@
 #include "gossip/format/archive.h"
 #include "gossip/library/handle.h"
 #include "gossip/members/revocations.h"
-#include "gossip/sync/spread.h"
+#include "gossip/sync/send/spread.h"
 
 static int settle(struct gossip *gossip, int error, enum gossip_verdict verdict)
 {

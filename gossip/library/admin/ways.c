@@ -5,8 +5,8 @@
 
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
-#include "gossip/sync/authentication.h"
-#include "gossip/sync/greet.h"
+#include "gossip/sync/contact/authentication.h"
+#include "gossip/sync/contact/greet.h"
 
 enum {
     /* The address at which the inviter was last heard gets this long to answer. Then the pause

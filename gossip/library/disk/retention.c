@@ -12,8 +12,8 @@
 #include "gossip/membership.h"
 #include "gossip/retention.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/audit.h"
-#include "gossip/sync/gap.h"
+#include "gossip/sync/fetch/audit.h"
+#include "gossip/sync/recovery/gap.h"
 
 enum {
     RETRY_MS = 60000,

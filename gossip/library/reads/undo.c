@@ -6,7 +6,7 @@
 
 #include "gossip/library/reads/reader.h"
 #include "gossip/library/reads/undo_forks.h"
-#include "gossip/sync/audit.h"
+#include "gossip/sync/fetch/audit.h"
 #include "gossip/values/key_index.h"
 
 struct undo {

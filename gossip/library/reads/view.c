@@ -11,7 +11,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/options.h"
 #include "gossip/library/reads/reader.h"
-#include "gossip/sync/readiness.h"
+#include "gossip/sync/progress/readiness.h"
 
 enum {
     LOOK_AT_ONCE = 256,

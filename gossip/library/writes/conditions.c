@@ -7,7 +7,7 @@
 #include "gossip/base/least.h"
 #include "gossip/history/once.h"
 #include "gossip/library/handle.h"
-#include "gossip/sync/readiness.h"
+#include "gossip/sync/progress/readiness.h"
 
 /* Without a limit of the caller, a write gives up when nothing has arrived for so long. Readiness
  * has the same patience with a peer. */

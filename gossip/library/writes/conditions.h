@@ -1,7 +1,7 @@
 /*
- * Conditional writes that wait in the queue until the node has its values. sync/readiness.h says
- * when a condition may be judged. This module lets the writes of other clients pass, and ends a
- * wait that takes too long.
+ * Conditional writes that wait in the queue until the node has its values.
+ * sync/progress/readiness.h says when a condition may be judged. This module lets the writes of
+ * other clients pass, and ends a wait that takes too long.
  */
 #ifndef GOSSIP_CONDITIONS_H
 #define GOSSIP_CONDITIONS_H

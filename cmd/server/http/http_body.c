@@ -1,0 +1,138 @@
+/* The bodies of requests, and the room that they and the answers take in a socket's share. */
+#include "cmd/server/http/http_state.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+
+#include "gossip/base/crypto.h"
+
+enum {
+    /* A body that is too large is read up to here: a client that is still writing may not look at
+     * the answer. */
+    DRAINED_MAX = 16 * API_BODY_MAX,
+    ANONYMOUS_BODY_MAX = 65536, /* We read so much of a request that lacks its token. */
+};
+
+static void refuse_body(struct api_response *response)
+{
+    api_answer_error(response, 413, EXIT_NO,
+                     "the body is larger than 1048576 bytes; nothing was done",
+                     "send less at once");
+}
+
+bool body_is_refused(struct exchange *exchange)
+{
+    const char *expect = connection_header(exchange->connection, "Expect");
+    const char *length = connection_header(exchange->connection, "Content-Length");
+    bool waits = expect && *expect;
+
+    if (bearer_lacks_token(exchange) &&
+        (waits || connection_header(exchange->connection, "Transfer-Encoding") ||
+         (length && strtoull(length, NULL, 10) > ANONYMOUS_BODY_MAX)))
+        bearer_refuse(exchange);
+    else if (waits && strcasecmp(expect, "100-continue") != 0)
+        api_answer_error(&exchange->response, 417, EXIT_USAGE,
+                         "the header Expect is not 100-continue", "leave it out");
+    else if (length && strtoull(length, NULL, 10) > (waits ? API_BODY_MAX : DRAINED_MAX))
+        refuse_body(&exchange->response);
+    else
+        return false;
+    return true;
+}
+
+/* libmicrohttpd takes no answer in the middle of a body, so we write it and close. */
+static void cut_body(struct exchange *exchange)
+{
+    struct api_response *response = &exchange->response;
+    struct text text = {0};
+
+    refuse_body(response);
+    text_print(&text,
+               "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\nContent-Type: %s\r\n"
+               "Gossip-Exit: %d\r\nContent-Length: %zu\r\n\r\n",
+               response->type, (int)response->exit_code, response->body.size);
+    text_add_bytes(&text, response->body.data, response->body.size);
+    if (!text.failed) /* Without an answer, the client still sees the end. */
+        (void)send(exchange->connection->descriptor, text.data, text.size, MSG_NOSIGNAL);
+    text_clear(&text);
+}
+
+void body_forget(struct exchange *exchange)
+{
+    if (exchange->body)
+        gossip_wipe(exchange->body, exchange->size); /* The body may contain the cluster's key. */
+    free(exchange->body);
+    exchange->body = NULL;
+}
+
+/* Keeps the body up to API_BODY_MAX. */
+static void keep(struct exchange *exchange, const char *data, size_t size)
+{
+    size_t total = exchange->size + size;
+    bool is_kept = total <= API_BODY_MAX && !exchange->failed;
+    uint8_t *body = is_kept ? realloc(exchange->body, total) : NULL;
+
+    exchange->size = total;
+    if (!body) {
+        exchange->failed |= is_kept;
+        free(exchange->body);
+        exchange->body = NULL;
+        return;
+    }
+    memcpy(body + total - size, data, size);
+    exchange->body = body;
+}
+
+bool body_take(struct exchange *exchange, const char *data, size_t size)
+{
+    keep(exchange, data, size);
+    if (exchange->size > DRAINED_MAX)
+        cut_body(exchange);
+    return exchange->size <= DRAINED_MAX;
+}
+
+/* Returns false for a read that is too large for what is left of its socket's share. A batch get
+ * holds its keys until it is read, so this counts them. Keys alone never fill the share: a full
+ * share pauses the very streams that would free them. */
+static bool has_room(struct exchange *exchange, const char *method)
+{
+    const struct api_response *response = &exchange->response;
+    struct share *share = http_share(exchange->http);
+    bool holds_keys = response->stream || response->retry != RETRY_NONE;
+
+    if (exchange->is_head || strcmp(method, "GET") == 0)
+        return response->body.size <= SHARE_BYTES_SMALL || share->bytes < SHARE_BYTES_MAX;
+    if (!holds_keys || exchange->size <= SHARE_BYTES_SMALL || exchange->held_keys > 0)
+        return true;
+    if (share->bytes + exchange->size >= SHARE_BYTES_MAX)
+        return false;
+    exchange->held_keys = exchange->size;
+    share->bytes += exchange->held_keys;
+    return true;
+}
+
+void body_find_room(struct exchange *exchange, const char *method)
+{
+    if (has_room(exchange, method))
+        return;
+    http_share(exchange->http)->full[SHARE_BYTES]++;
+    api_answer_error(&exchange->response, 503, EXIT_TIMED_OUT,
+                     "too many large answers at this socket are not read yet",
+                     "try again in a moment");
+}
+
+void body_count_answer(struct exchange *exchange)
+{
+    size_t size = exchange->response.body.size;
+
+    exchange->held = size > SHARE_BYTES_SMALL ? size : 0;
+    http_share(exchange->http)->bytes += exchange->held;
+}
+
+void body_release(struct exchange *exchange)
+{
+    http_share(exchange->http)->bytes -= exchange->held + exchange->held_keys;
+    body_forget(exchange);
+}

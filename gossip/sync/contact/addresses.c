@@ -1,0 +1,426 @@
+#include "gossip/sync/contact/addresses.h"
+
+#include <string.h>
+
+#include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
+#include "gossip/state/abilities.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/contact/liveness.h"
+
+enum {
+    /* How many peers learn of a newly proven peer at once. In a large cluster others tell the
+     * rest. */
+    INTRODUCED_TO = 4,
+    INTRODUCED_TO_IF_MANY = 1,
+    MANY = 8,
+    /* If a member is known only from reports, we ask for its address this many more times after our
+     * questions have slowed down. Getting an address ends that. */
+    SOUGHT_MAX = 8,
+    ADDRESSES_SHOWN = 30, /* What fits into a datagram. */
+    ENTRY_SIZE = GOSSIP_ID_SIZE + ADDRESS_SIZE,
+};
+
+static const struct rate of_told = {GOSSIP_TOLD_PER_SECOND, 1000, GOSSIP_TOLD_MAX};
+
+static void write_entry(const struct peer *peer, const struct gossip_address *address,
+                        uint8_t *ret_entry)
+{
+    memcpy(ret_entry, peer->certificate.node, GOSSIP_ID_SIZE);
+    address_write(address, ret_entry + GOSSIP_ID_SIZE);
+}
+
+/* Writes where we hear a peer, and where it says that it is. Returns the size. */
+static size_t write_entries(const struct peer *peer, uint8_t ret_entries[2 * ENTRY_SIZE])
+{
+    bool has_other =
+        peer->advertised.port != 0 && !address_equal(&peer->advertised, &peer->address);
+
+    write_entry(peer, &peer->address, ret_entries);
+    if (has_other)
+        write_entry(peer, &peer->advertised, ret_entries + ENTRY_SIZE);
+    return has_other ? 2 * ENTRY_SIZE : ENTRY_SIZE;
+}
+
+static int send_entries(struct gossip_node *node, uint32_t to, enum message_kind kind,
+                        const uint8_t *entries, size_t size)
+{
+    struct wire_addresses addresses = {.entries = {entries, size}};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+
+    if (size == 0)
+        return GOSSIP_OK;
+    return node_send(node, to, kind, message,
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+}
+
+int addresses_introduce(struct gossip_node *node, uint32_t number)
+{
+    uint8_t entries[(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
+    uint8_t entry[2 * ENTRY_SIZE];
+    size_t entry_size = write_entries(node->peers.items[number], entry);
+    size_t told = 0;
+    size_t size = 0;
+    size_t start = (size_t)random_below(&node->random, node->peers.count);
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        uint32_t other = peers_met_from(&node->peers, start, i);
+        int error;
+
+        if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||
+            node->peers.items[other]->presence.missed > 0)
+            continue;
+        if (size + sizeof(entry) > sizeof(entries))
+            break;
+        size += write_entries(node->peers.items[other], entries + size);
+        if (told == (node->peers.count > MANY ? INTRODUCED_TO_IF_MANY : INTRODUCED_TO))
+            continue;
+        told++;
+        error = send_entries(node, other, MESSAGE_ADDRESSES, entry, entry_size);
+        if (error < 0)
+            return error;
+    }
+    return send_entries(node, number, MESSAGE_ADDRESSES, entries, size);
+}
+
+int addresses_tell_where(struct gossip_node *node, uint32_t number,
+                         const struct gossip_address *address)
+{
+    uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE];
+
+    write_entry(node->peers.items[number], address, entry);
+    return send_entries(node, number, MESSAGE_ADDRESSES, entry, sizeof(entry));
+}
+
+int addresses_vouch(struct gossip_node *node, uint32_t asker, const struct peer *peer)
+{
+    uint8_t entries[2 * ENTRY_SIZE];
+
+    return send_entries(node, asker, MESSAGE_ADDRESSES, entries, write_entries(peer, entries));
+}
+
+int addresses_advertise(struct gossip_node *node, struct peer *peer)
+{
+    uint8_t entry[ENTRY_SIZE];
+
+    if (peer->advertise == 0 || address_is_any(node->options.advertised))
+        return GOSSIP_OK;
+    peer->advertise--;
+    memcpy(entry, node->identity->node, GOSSIP_ID_SIZE);
+    address_write(node->options.advertised, entry + GOSSIP_ID_SIZE);
+    return send_entries(node, peer->number, MESSAGE_ADDRESSES, entry, sizeof(entry));
+}
+
+int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
+{
+    uint64_t soon = node->now_ms + node->options.period_ms;
+    struct target *target;
+    int error =
+        targets_add(&node->peers, address, peer, node->now_ms, node->options.period_ms, &target);
+
+    if (error >= 0)
+        target->is_hearsay = false;
+    if (error >= 0 && peer != NO_PEER)
+        node->peers.items[peer]->sought = SOUGHT_MAX;
+    if (error >= 0 && target->due_ms > soon && !target_is_spent(target)) {
+        targets_stir(&node->peers);
+        target->interval_ms = node->options.period_ms;
+        target->due_ms = soon;
+    }
+    return error;
+}
+
+int addresses_try_unknown(struct gossip_node *node, const struct gossip_address *address, bool now)
+{
+    int error = addresses_try(node, NO_PEER, address);
+    struct target *target;
+
+    if (error < 0)
+        return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
+    target = targets_find(&node->peers, address);
+    target_allow_one(&node->peers, target, node->now_ms + node->options.period_ms);
+    if (now && (target->sent == 0 ||
+                node->now_ms - target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms >=
+                    node->options.period_ms))
+        target->due_ms = node->now_ms;
+    return GOSSIP_OK;
+}
+
+/* The zone of a link-local address names an interface of the teller's machine. The address helps
+ * only if we hear the teller on a link ourselves; then it gets our zone. */
+static bool take_zone(const struct peer *teller, struct gossip_address *address)
+{
+    address_set_zone(address, address_zone(&teller->address));
+    return !address_may_have_zone(address) || address_zone(address) != 0;
+}
+
+/* Whether a peer hears a member that we have not reached at its saved address since our start. */
+static bool may_have_moved(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->state == GOSSIP_PEER_SILENT || !presence_is_reported(node, peer))
+        return false;
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        if (node->peers.targets[i].peer == peer->number && node->peers.targets[i].kept)
+            return true;
+    }
+    return false;
+}
+
+/* We ask for such a member for ever, and in a star that holds for every shop. So an answer causes
+ * one hello, and none if it only confirms the address that we greet anyway. */
+static int try_once(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
+{
+    struct target *target = targets_find(&node->peers, address);
+    int error;
+
+    if (target != NULL && target->kept && target->peer == peer)
+        return GOSSIP_OK;
+    error = addresses_try(node, peer, address);
+    if (error >= 0 && node->pace.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS)
+        target_allow_one(&node->peers, targets_find(&node->peers, address), node->now_ms);
+    return error;
+}
+
+static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *teller,
+                                      const uint8_t *entry, int *ret_error)
+{
+    struct gossip_address address;
+    uint32_t peer = peers_find_node(&node->peers, entry);
+
+    address_read(entry + GOSSIP_ID_SIZE, &address);
+    if (address.port == 0)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (address_is_any(&address) || !take_zone(teller, &address))
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    if (peer == teller->number && teller->advertised.port == 0) {
+        teller->advertised = address;
+        *ret_error = addresses_introduce(node, peer);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    if (peer != NO_PEER && (node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
+                            node->peers.items[peer]->end != NULL))
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    if (!bucket_take_one(&teller->told, &of_told, node->now_ms))
+        return GOSSIP_DATAGRAM_NO_ROOM; /* We ask for it again later. */
+    /* Somebody else at this address uses our key. Our hello finds out: a process there proves its
+     * key, or the address is our own. */
+    if (memcmp(entry, node->identity->node, GOSSIP_ID_SIZE) == 0) {
+        *ret_error = addresses_try_unknown(node, &address, true);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    if (peer != NO_PEER)
+        suspicion_refute(node, node->peers.items[peer], teller);
+    *ret_error = peer != NO_PEER && may_have_moved(node, node->peers.items[peer])
+                     ? try_once(node, peer, &address)
+                     : addresses_try(node, peer, &address);
+    if (*ret_error == GOSSIP_ERR_LIMIT)
+        return no_room(GOSSIP_OK, ret_error);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+static struct target *target_of(const struct gossip_node *node, uint32_t peer)
+{
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        if (node->peers.targets[i].peer == peer)
+            return &node->peers.targets[i];
+    }
+    return NULL;
+}
+
+/* Whether we want to reach a member, and have no address to try. */
+static bool lacks_address(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state != GOSSIP_PEER_ALIVE && peer->end == NULL &&
+           target_of(node, peer->number) == NULL;
+}
+
+enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t teller,
+                                              struct reader message, int *ret_error)
+{
+    struct wire_addresses addresses;
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
+
+    if (!wire_decode_addresses(&node->arena, message.data, message.size, &addresses))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
+        const uint8_t *entry = addresses.entries.data + i;
+        uint32_t peer = peers_find_node(&node->peers, entry);
+        struct gossip_address address;
+        struct target *target;
+
+        address_read(entry + GOSSIP_ID_SIZE, &address);
+        if (address.port == 0)
+            return GOSSIP_DATAGRAM_MALFORMED;
+        if (peer != NO_PEER && suspicion_guesser(node, node->peers.items[peer]) == teller)
+            suspicion_renew(node, node->peers.items[peer]);
+        if (peer == NO_PEER || !lacks_address(node, node->peers.items[peer]))
+            continue;
+        /* A link-local address is useless at second hand, and a known one keeps its pace. */
+        if (address_may_have_zone(&address) || targets_find(&node->peers, &address) != NULL)
+            continue;
+        *ret_error = targets_add(&node->peers, &address, peer, node->now_ms,
+                                 node->options.period_ms, &target);
+        if (*ret_error == GOSSIP_ERR_LIMIT)
+            return no_room(GOSSIP_OK, ret_error);
+        if (*ret_error < 0)
+            return GOSSIP_DATAGRAM_NO_ROOM;
+        target->is_hearsay = true;
+        node->peers.items[peer]->sought = SOUGHT_MAX;
+        verdict = GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    return verdict;
+}
+
+/* Many nodes are asked about a lost peer. Only its watcher (round.c) tells the peer of that. */
+static bool should_tell_sought(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->number == node->turns.watched && peer_can(peer, CAN_REOPEN_PATHS) &&
+           peer->presence.missed == 0;
+}
+
+/* Tells the peer that we watch (round.c) that asker cannot reach it. A NAT may have closed the path
+ * between them, and only the node behind the NAT can open it again. */
+static int tell_sought(struct gossip_node *node, const struct peer *sought,
+                       const struct peer *asker)
+{
+    uint8_t entry[ENTRY_SIZE];
+    struct wire_addresses addresses = {.entries = {entry, sizeof(entry)},
+                                       .ask = {sought->certificate.node, GOSSIP_ID_SIZE}};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+
+    write_entry(asker, &asker->address, entry);
+    return node_send(node, sought->number, MESSAGE_ADDRESSES, message,
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+}
+
+/* Answers where nodes are. For nodes that we hear, sends their address. For others, sends an
+ * address that we got from a node that hears them. We never pass on hearsay: a wrong address would
+ * go round for ever. */
+static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire_bytes *ask)
+{
+    uint8_t entries[2][(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
+    const struct peer *sought = NULL;
+    size_t sizes[2] = {0};
+    int error;
+
+    for (size_t i = 0; i < ask->size; i += GOSSIP_ID_SIZE) {
+        uint32_t number = peers_find_node(&node->peers, ask->data + i);
+        struct peer *other = number == NO_PEER ? NULL : node->peers.items[number];
+        bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
+        const struct target *target = other == NULL ? NULL : target_of(node, number);
+
+        if (is_heard && should_tell_sought(node, other))
+            sought = other;
+        if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE)
+            continue;
+        if (is_heard) {
+            if (suspicion_vouch(node, other, peer))
+                sizes[true] += write_entries(other, entries[true] + sizes[true]);
+        } else if (target != NULL && !target->is_hearsay) {
+            write_entry(other, &target->address, entries[false] + sizes[false]);
+            sizes[false] += ENTRY_SIZE;
+        }
+    }
+    error = send_entries(node, peer, MESSAGE_ADDRESSES, entries[true], sizes[true]);
+    if (error >= 0 && sought != NULL)
+        error = tell_sought(node, sought, node->peers.items[peer]);
+    return error < 0 ? error
+                     : send_entries(node, peer, MESSAGE_HEARSAY, entries[false], sizes[false]);
+}
+
+enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
+                                      struct reader message, int *ret_error)
+{
+    struct wire_addresses addresses;
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
+
+    if (!wire_decode_addresses(&node->arena, message.data, message.size, &addresses))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (addresses.ask.size == GOSSIP_ID_SIZE && addresses.entries.size == ENTRY_SIZE &&
+        memcmp(addresses.ask.data, node->identity->node, GOSSIP_ID_SIZE) == 0) {
+        liveness_note_sought(node, peer, peers_find_node(&node->peers, addresses.entries.data));
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
+        enum gossip_verdict taken =
+            take_entry(node, node->peers.items[peer], addresses.entries.data + i, ret_error);
+
+        if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_MALFORMED)
+            return taken;
+        if (taken != GOSSIP_DATAGRAM_DUPLICATE)
+            verdict = taken;
+    }
+    if (addresses.ask.size == 0)
+        return verdict;
+    *ret_error = answer_ask(node, peer, &addresses.ask);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* Returns whether to leave a member out of this question for addresses. If reports show that it
+ * lives, its address is not urgent, and each question names only about one such member. A member
+ * that we have never reached first gets SOUGHT_MAX tries, which this function counts. */
+static bool put_off_asking(struct gossip_node *node, struct peer *peer)
+{
+    if (!presence_is_reported(node, peer) || presence_settled_ms(node, peer) > node->now_ms)
+        return false;
+    if (peer->state != GOSSIP_PEER_SILENT) {
+        if (node->pace.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
+            return false;
+        if (peer->sought < SOUGHT_MAX) {
+            peer->sought++;
+            return false;
+        }
+    }
+    return random_below(&node->random, node->peers.count - node->peers.out_count) != 0;
+}
+
+/* Whether to ask where a member is that is not alive: it may have moved, or we have no address. */
+static bool is_missing(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_is_present(node, peer) &&
+           (peer->state == GOSSIP_PEER_SILENT || target_of(node, peer->number) == NULL);
+}
+
+int addresses_ask(struct gossip_node *node)
+{
+    uint8_t message[GOSSIP_PLAIN_MAX];
+    uint8_t ids[32 * GOSSIP_ID_SIZE];
+    struct wire_addresses addresses = {.ask = {ids, 0}};
+    uint32_t asked = NO_PEER;
+    uint32_t guesser = NO_PEER;
+    const struct peer *gateway = presence_gateway(node);
+    bool asks_gateway = false;
+    uint64_t alive = 0;
+    size_t size;
+    int error;
+
+    for (uint32_t i = 0; i < node->peers.count; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE) {
+            if (!presence_leaves_to_gateway(node, peer) &&
+                random_below(&node->random, ++alive) == 0)
+                asked = i;
+        } else if (addresses.ask.size < sizeof(ids) &&
+                   (is_missing(node, peer) ? !put_off_asking(node, peer)
+                                           : may_have_moved(node, peer))) {
+            memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
+            addresses.ask.size += GOSSIP_ID_SIZE;
+            if (guesser == NO_PEER)
+                guesser = suspicion_guesser(node, peer);
+            asks_gateway =
+                asks_gateway || (gateway != NULL && may_have_moved(node, peer) &&
+                                 presence_peer_hears(&gateway->spread, peer->certificate.node));
+        }
+    }
+    /* Other peers may leave the member to the gateway, and then do not vouch for it. */
+    if (asks_gateway && gateway != NULL)
+        asked = gateway->number;
+    if (asked == NO_PEER || addresses.ask.size == 0)
+        return GOSSIP_OK;
+    size = wire_encode_addresses(&addresses, message, sizeof(message) - 1);
+    error = node_send(node, asked, MESSAGE_ADDRESSES, message, size);
+    return error < 0 || guesser == NO_PEER || guesser == asked
+               ? error
+               : node_send(node, guesser, MESSAGE_ADDRESSES, message, size);
+}

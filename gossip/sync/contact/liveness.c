@@ -1,0 +1,407 @@
+#include "gossip/sync/contact/liveness.h"
+
+#include "gossip/history/coverage.h"
+#include "gossip/base/least.h"
+#include "gossip/members/presence.h"
+#include "gossip/members/report_rounds.h"
+#include "gossip/state/abilities.h"
+#include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/send/flow.h"
+#include "gossip/sync/send/neighbours.h"
+#include "gossip/sync/send/relay.h"
+
+enum {
+    /* The limit for a peer on a lossy link. If every third exchange fails, three misses in a row
+     * are common. */
+    MISSED_IF_HARD_TO_HEAR = 6,
+    /* The limit if another node has told us that it misses the peer too. */
+    MISSED_IF_HEARD_OF = 2,
+    LOOKED_AROUND = 8, /* Peers that are asked when another has fallen silent. */
+    /* The most extra misses that a bad network earns. At 30 % loss half of all exchanges fail, but
+     * 16 in a row fail only once in 50,000 times. */
+    EXTRA_MISSES_MAX = 13,
+    /* A silent peer that is back within so many periods was there all the time. */
+    BACK_PERIODS = 30,
+    /* A "lapse" is an idle path that had closed while both nodes lived. After this many, each
+     * within LAPSES_APART_MS of the last, we assume NATs, and rely on a gateway for GATEWAY_MS. */
+    LAPSES_OF_NAT = 2,
+    LAPSES_APART_MS = 1800000,
+    GATEWAY_MS = 86400000,
+    UNPROVEN_MS = 240000, /* See may_have_nat(). */
+    VAIN_TESTS_MAX = 8,
+    TESTS_APART_PERIODS = 3,
+    /* A member that we have lost but others hear gets this many hellos at the usual pace. After
+     * that, all such members share about one hello every TURN_MS. */
+    EAGER_HELLOS = 7,
+    TURN_MS = 20000,
+    /* A goodbye may overtake the last events of its sender. It takes effect after a round trip and
+     * this time, but no later than the maximum. */
+    GOODBYE_DELAY_MS = 100,
+    GOODBYE_DELAY_MAX_MS = 500,
+    /* With options.probe_ms, an answer may take at least this part of that time. */
+    PATIENCE_OF_PROBE = 4,
+    /* A delay has passed if an answer comes this many times sooner than we expected. */
+    SOONER = 4,
+    NOTABLE_DELAY_MS = 100, /* A shorter one is not worth an exchange. */
+    FEW_ANSWERS = 16,       /* So few may all have come in one busy time. */
+    /* Before we measure a slow peer again, we wait this long for each answer that it has given. */
+    PERIODS_OF_ANSWER = 2,
+};
+
+static bool is_slower(uint64_t rtt_ms, uint64_t other_ms)
+{
+    return rtt_ms > 2 * other_ms + NOTABLE_DELAY_MS;
+}
+
+/* Whether a peer that has answered slowly may be quick by now. The pause grows with each answer, so
+ * that a peer on a bad line is asked ever more rarely. */
+static bool may_be_quicker(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->answers == 0)
+        return false; /* Its first exchange waits for a crowd to meet (round.c). */
+    if (peer->answers >= FEW_ANSWERS && !is_slower(peer->rtt_ms, peer->near_ms))
+        return false; /* Its path is long. */
+    return (node->now_ms - peer->asked_ms) / node->options.period_ms >=
+           PERIODS_OF_ANSWER * peer->answers;
+}
+
+/* Asks one peer that has been much slower than quick_ms. Its answer leads to the next one. */
+static void measure_another(struct gossip_node *node, uint64_t quick_ms)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer =
+            node->peers.items[peers_met_from(&node->peers, node->turns.next_peer, i)];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
+            continue;
+        if (is_slower(peer->rtt_ms, quick_ms) && may_be_quicker(node, peer) &&
+            !presence_leaves_to_gateway(node, peer)) {
+            peer_want_exchange(&node->peers, peer);
+            return;
+        }
+    }
+}
+
+/* A node waits about eight round trips before it reports a death. In a large idle cluster most
+ * pairs rarely talk, so they would keep the round trips of a busy time, such as the start, for
+ * hours. A node with options.probe_ms is to notice deaths soon, so it measures them again. */
+static void forget_delays(struct gossip_node *node, struct peer *peer)
+{
+    uint64_t rtt_ms = most(node->now_ms - peer->asked_ms, peer->near_ms);
+
+    if (node->options.probe_ms == 0 || peer->presence.unanswered > 0)
+        return; /* After a miss, the answer may be to an earlier question. */
+    if (SOONER * rtt_ms < peer->rtt_ms)
+        peer->rtt_ms = 2 * rtt_ms;
+    /* While a crowd meets, more exchanges would only add to the delays. */
+    if (node->now_ms >= node->greeter.crowded_ms + node->options.period_ms)
+        measure_another(node, rtt_ms);
+}
+
+/* A peer that answers after some misses shows that the network loses datagrams, so we raise the
+ * doubt and allow more misses. Dead or cut-off peers never answer, and so do not slow down
+ * detection. */
+void liveness_note_answer(struct gossip_node *node, struct peer *peer)
+{
+    struct hearing *hearing = &node->peers.hearing;
+
+    hearing->gateway = presence_find_join(node);
+    hearing->has_gateway = hearing->gateway != NO_PEER;
+    forget_delays(node, peer);
+    hearing->doubt -= hearing->doubt > 0;
+    /* Behind a NAT, misses on an idle path show only that it had closed. */
+    if (peer->presence.quiet_ms >= KEEP_LEAST_MS &&
+        (hearing->has_closed || node->now_ms < hearing->gateway_ms))
+        peer_forget_unanswered(peer);
+    hearing->doubt = (unsigned)most(
+        hearing->doubt,
+        DOUBT_OF_MISS * least(2 * (uint64_t)peer->presence.unanswered, EXTRA_MISSES_MAX));
+    peer_forget_unanswered(peer);
+}
+
+void liveness_note_check(struct gossip_node *node)
+{
+    node->peers.hearing.doubt -= node->peers.hearing.doubt > 0;
+}
+
+static void note_lapse(struct gossip_node *node, const struct peer *peer)
+{
+    struct hearing *hearing = &node->peers.hearing;
+
+    if (node->now_ms - hearing->lapsed_ms > LAPSES_APART_MS)
+        hearing->lapses = 0;
+    hearing->lapses += hearing->lapses == 0 || hearing->lapsed != peer->number;
+    hearing->lapsed = peer->number;
+    hearing->lapsed_ms = node->now_ms;
+    if (hearing->lapses >= LAPSES_OF_NAT && presence_find_join(node) != NO_PEER)
+        hearing->gateway_ms = node->now_ms + GATEWAY_MS;
+}
+
+void liveness_note_box(struct gossip_node *node, struct peer *peer)
+{
+    struct hearing *hearing = &node->peers.hearing;
+    uint64_t idle_ms = node->now_ms - most(peer->sent_ms, peer->presence.heard_ms);
+
+    if (peer->state == GOSSIP_PEER_ALIVE && peer_is_far(peer) && idle_ms > hearing->open_ms) {
+        /* No NAT is before this node, so those tests may well have failed by chance. */
+        if (hearing->open_ms < NAT_MS && idle_ms >= NAT_MS)
+            peers_forget_closed(&node->peers);
+        hearing->open_ms = idle_ms;
+    }
+    peer_note_heard(peer, node->now_ms);
+}
+
+/* Whether a NAT may be before this node. In its first minutes, no path has been idle for long
+ * enough to show that. */
+static bool may_have_nat(const struct gossip_node *node, uint64_t when_ms)
+{
+    const struct hearing *hearing = &node->peers.hearing;
+
+    return hearing->open_ms < NAT_MS && (when_ms < node->lasting.start.ms + UNPROVEN_MS ||
+                                         hearing->has_closed || when_ms < hearing->gateway_ms);
+}
+
+uint64_t liveness_deadline(const struct gossip_node *node)
+{
+    const struct peer *gateway = presence_gateway(node);
+    uint64_t due_ms;
+
+    if (gateway == NULL || !peer_is_far(gateway) || node->lasting.without != 0)
+        return UINT64_MAX;
+    due_ms =
+        gateway->sent_ms + most(node->peers.hearing.open_ms, KEEP_LEAST_MS + KEEP_LEAST_MS / 8);
+    return may_have_nat(node, due_ms) ? due_ms : UINT64_MAX;
+}
+
+int liveness_time(struct gossip_node *node)
+{
+    if (liveness_deadline(node) > node->now_ms)
+        return GOSSIP_OK;
+    return neighbours_send(node, node->peers.hearing.gateway, &(struct wire_spread){0});
+}
+
+void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker)
+{
+    struct peer *peer = seeker == NO_PEER ? NULL : node->peers.items[seeker];
+
+    if (peer == NULL || peer->state != GOSSIP_PEER_ALIVE ||
+        node->now_ms - peer->presence.heard_ms < KEEP_LEAST_MS)
+        return;
+    peer_want_exchange(&node->peers, peer);
+    if (coverage_is_limited(node->peers.items[teller]))
+        return;
+    note_lapse(node, peer);
+    /* This peer has lost us before, so it keeps using the direct path and not a gateway. From now
+     * on we keep that path open. */
+    if (peer->presence.has_sought) {
+        peer->presence.quiet_ms = node->now_ms - peer->presence.heard_ms;
+        peers_note_firewall(&node->peers, peer);
+    }
+    peer->presence.has_sought = true;
+}
+
+void liveness_forget_goodbye(struct peer *peer)
+{
+    peer->presence.goodbye_ms = 0;
+}
+
+void liveness_note_met(struct gossip_node *node, struct peer *peer)
+{
+    if (presence_is_indirect(node, peer)) {
+        node->peers.hearing.found_ms = node->now_ms;
+        if (peer->presence.unanswered > 0 && peer->presence.quiet_ms >= KEEP_LEAST_MS)
+            note_lapse(node, peer);
+    }
+    if (peer->state == GOSSIP_PEER_SILENT &&
+        node->now_ms - peer->presence.silent_ms > node_periods(node, BACK_PERIODS))
+        peer_forget_unanswered(peer);
+}
+
+bool liveness_spares_hello(const struct gossip_node *node, const struct target *target)
+{
+    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
+    uint64_t sent_ms = target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms;
+    uint64_t others = 0;
+
+    if (!target->kept || target->configured || target->urgent || target->once != NULL)
+        return false; /* We save only on the endless hellos to a lost member's last address. */
+    if (peer == NULL || !presence_is_indirect(node, peer))
+        return false;
+    for (size_t i = 0; i < node->peers.count; i++)
+        others += i != peer->number && presence_is_indirect(node, node->peers.items[i]);
+    /* If we have reached one such member since our last hello here, the network may have healed.
+     * Then this hello is sent too. */
+    return target->tries >= EAGER_HELLOS && sent_ms > node->peers.hearing.found_ms &&
+           node->now_ms < sent_ms + others * TURN_MS;
+}
+
+/* Whether peer answers, but left more than a quarter of our exchanges without an answer. Then some
+ * more missed answers tell little, about this peer and about others. */
+static bool is_hard_to_hear(const struct peer *peer)
+{
+    return peer->answers * 4 <
+           (peer->exchanges - least(peer->exchanges, peer->presence.missed)) * 3;
+}
+
+/* A broken link or switch often takes several peers at once. So when one falls silent, the node
+ * asks some others from which nothing has come lately. */
+static void look_around(struct gossip_node *node, const struct peer *lost)
+{
+    size_t start = (size_t)random_below(&node->random, node->peers.count);
+    size_t count = 0;
+
+    if (is_hard_to_hear(lost))
+        return;
+    for (size_t i = 0; i < node->peers.count && count < LOOKED_AROUND; i++) {
+        struct peer *peer = node->peers.items[(start + i) % node->peers.count];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE)
+            continue;
+        if (!presence_is_quiet(node, peer) || presence_leaves_to_gateway(node, peer))
+            continue;
+        peer_want_exchange(&node->peers, peer);
+        count++;
+    }
+}
+
+static int fall_silent(struct gossip_node *node, uint32_t number)
+{
+    struct peer *peer = node->peers.items[number];
+    struct target *target;
+    int error;
+
+    peer_note_lost(peer, GOSSIP_PEER_SILENT);
+    peer->presence.silent_ms = node->now_ms;
+    node_hearing_changed(node);
+    report_rounds_note_loss(node);
+    if (presence_has_ended(peer))
+        peer->presence.quiet_ms = 0; /* No firewall is to blame. */
+    else
+        look_around(node, peer);
+    targets_stir(&node->peers);
+    flow_reset(node, peer);
+    path_doubt(&peer->path);
+    pace_seek_addresses(node, 1); /* Other nodes may know where the peer is now. */
+    targets_make_room(&node->peers);
+    error = targets_add(&node->peers, &peer->address, number, node->now_ms, node->options.period_ms,
+                        &target);
+    if (error == GOSSIP_OK) {
+        target->kept = true;
+        target->tries = 0;
+        /* We do not send a hello at once: the peer has just left several questions without an
+         * answer. */
+        target->due_ms = node->now_ms + node->options.period_ms;
+        target->interval_ms = node_periods(node, 2);
+    } else if (error != GOSSIP_ERR_LIMIT) {
+        return error;
+    }
+    if (presence_has_ended(peer))
+        return suspicion_note_goodbye(node, peer);
+    suspicion_confirm(node, peer);
+    return GOSSIP_OK;
+}
+
+int liveness_say_goodbye(struct gossip_node *node)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->peers.met_count && error >= 0; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer_can(peer, CAN_READ_GOODBYES))
+            error = node_send(node, peer->number, MESSAGE_GOODBYE, (const uint8_t *)"", 0);
+    }
+    return error;
+}
+
+enum gossip_verdict liveness_receive_goodbye(struct gossip_node *node, uint32_t number,
+                                             struct reader message, int *ret_error)
+{
+    struct peer *peer = node->peers.items[number];
+
+    (void)message;
+    *ret_error = GOSSIP_OK;
+    if (peer->presence.goodbye_ms != 0)
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    peer->presence.goodbye_ms =
+        node->now_ms + least(GOODBYE_DELAY_MS + peer->near_ms, GOODBYE_DELAY_MAX_MS);
+    peer_stir(&node->peers, peer);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* How many exchanges in a row a peer may leave without an answer before we call it silent. */
+static unsigned misses_allowed(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->presence.suspicion == SUSPICION_HEARD_OF)
+        return MISSED_IF_HEARD_OF + presence_extra_tries(node);
+    return (unsigned)most(is_hard_to_hear(peer) ? MISSED_IF_HARD_TO_HEAR : 0,
+                          MISSED_TO_SILENCE + presence_extra_tries(node));
+}
+
+uint64_t liveness_least_patience(const struct gossip_node *node)
+{
+    if (node->options.probe_ms == 0)
+        return node->options.period_ms;
+    return least(node->options.period_ms, node->options.probe_ms / PATIENCE_OF_PROBE);
+}
+
+uint64_t liveness_patience(const struct gossip_node *node, const struct peer *peer)
+{
+    uint64_t patience = peer_patience(peer);
+
+    if (peer->presence.suspicion == SUSPICION_HEARD_OF && peer->answers > 0 &&
+        !is_hard_to_hear(peer))
+        return patience;
+    if (peer->answers == 0 && peer->rtt_ms <= RTT_UNKNOWN_MS)
+        return node->options.period_ms; /* We have not measured the round trip yet. */
+    return most(patience, liveness_least_patience(node));
+}
+
+/* Returns whether so many tests of a path have failed in quick succession that something must
+ * need this peer. Its misses count then, or that would ask for ever. */
+static bool count_vain_test(const struct gossip_node *node, struct peer *peer)
+{
+    struct presence *presence = &peer->presence;
+
+    if (peer->asked_ms > presence->tested_ms + node_periods(node, TESTS_APART_PERIODS))
+        presence->vain_tests = 0;
+    presence->tested_ms = node->now_ms;
+    return ++presence->vain_tests > VAIN_TESTS_MAX;
+}
+
+int liveness_review(struct gossip_node *node, uint32_t number)
+{
+    struct peer *peer = node->peers.items[number];
+
+    if (peer->state == GOSSIP_PEER_ALIVE && peer->presence.goodbye_ms != 0)
+        return peer->presence.goodbye_ms <= node->now_ms ? fall_silent(node, number) : GOSSIP_OK;
+    if (peer->state != GOSSIP_PEER_ALIVE || !peer_has_open_exchange(peer) ||
+        node->now_ms - peer->asked_ms < liveness_patience(node, peer))
+        return GOSSIP_OK;
+    peer_end_exchange(peer);
+    /* The peer is there, and the exchange probably waits in a queue. But the first one is lost if a
+     * welcome of ours has overtaken it, and readiness waits for its answer. */
+    if (flow_busy_until(node, peer) > node->now_ms) {
+        if (peer->exchanges == 1 && peer->answers == 0)
+            peer_want_exchange(&node->peers, peer);
+        return GOSSIP_OK;
+    }
+    if (presence_is_tested(node, peer) && !count_vain_test(node, peer)) {
+        presence_note_closed(node, peer);
+        return GOSSIP_OK;
+    }
+    peer_note_missed(peer);
+    if (peer->presence.missed == 1) {
+        peer->presence.quiet_ms =
+            peer->presence.heard_ms < peer->asked_ms ? peer->asked_ms - peer->presence.heard_ms : 0;
+        relay_missed(node, number);
+    }
+    peer->in_step = peer->is_following = false;
+    if (peer->presence.missed >= misses_allowed(node, peer))
+        return fall_silent(node, number);
+    peer_want_exchange(&node->peers, peer);
+    if (peer->presence.missed + 1 == misses_allowed(node, peer))
+        suspicion_begin(node, peer);
+    return GOSSIP_OK;
+}

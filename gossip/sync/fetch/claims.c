@@ -1,0 +1,637 @@
+#include "gossip/sync/fetch/claims.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/sync/send/fitness.h"
+#include "gossip/sync/send/uplink.h"
+
+enum {
+    /* We ask no further peer for an unknown author while so many keep their promise to send it. */
+    ASKED_MAX = 3,
+    LAP_LEAST_MS = 1000,
+    /* Two flows share a line unevenly, so only this factor shows that one is slow by itself. */
+    MUCH_FASTER = 4,
+    WINS_MAX = 6,
+    /* A race costs a slow line several seconds. So a source that sends at least this many bytes a
+     * second is trusted longer there. */
+    TRICKLE_RATE = 4000,
+    /* A peer that was asked in vain is left alone for this time. It doubles with each failure. */
+    RETRY_MS = 2000,
+    RETRY_DOUBLINGS = 10,
+    HUNGRY_MS = 10000,  /* After a refusal, we look for another source for so long. */
+    HOPE_TRIP_MS = 150, /* With a longer round trip to every peer, a vain change costs too much. */
+    WARM_UP_TRIPS = 8,  /* A flow needs so many round trips to gain speed. */
+    RACES_APART_MS = GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS / 2,
+};
+
+/* ---- Claims. ---- */
+
+uint64_t claims_until_ms(const struct author *author)
+{
+    return author->claim.cuts == author->cuts ? author->claim.until_ms : 0;
+}
+
+static void grant(struct author *author, const struct peer *peer, uint64_t until_ms)
+{
+    author->claim.peer = peer->number;
+    author->claim.until_ms = until_ms;
+    author->claim.cuts = author->cuts;
+}
+
+static bool is_held_by_other(const struct gossip_node *node, const struct author *author,
+                             const struct peer *peer)
+{
+    return claims_until_ms(author) > node->now_ms && author->claim.peer != peer->number;
+}
+
+static void release(struct gossip_node *node, const struct peer *peer)
+{
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        uint32_t number = authors_find(&node->authors, peer->pull.wants[i].author);
+
+        if (number != NO_AUTHOR && node->authors.items[number]->claim.peer == peer->number)
+            grant(node->authors.items[number], peer, 0);
+    }
+}
+
+/* ---- Promises and trust. ---- */
+
+uint64_t claims_trust_ms(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct race_entry *entry = &peer->promise.race;
+    uint64_t promise_ms = entry->rate < TRICKLE_RATE ? GOSSIP_PROMISE_MS : uplink_patience_ms(node);
+
+    if (entry->unproven > GOSSIP_RUN_SIZE_MAX ||
+        (entry->wins > 0 && MUCH_FASTER * entry->rate < entry->won_rate))
+        return (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
+    return GOSSIP_PROMISES_MAX * promise_ms << entry->wins;
+}
+
+/* Until then we ask no other peer for the events that this peer says it has. */
+static uint64_t promise_end(const struct gossip_node *node, const struct peer *peer)
+{
+    uint64_t patience_ms = peer_patience(peer) << uplink_is_slow(node);
+
+    /* A far peer may have a queue that exchanges have not shown. */
+    return node->now_ms + least(most(patience_ms, peer_is_far(peer) ? GOSSIP_PROMISE_MS : 0),
+                                uplink_patience_ms(node));
+}
+
+/* Only an author's own runs keep others from being asked for it. Else a peer could hold it back by
+ * sending events of another author. */
+static uint64_t trust_end(const struct gossip_node *node, const struct peer *peer,
+                          const struct pull_want *want)
+{
+    return want->trust.proven_ms + claims_trust_ms(node, peer);
+}
+
+/* From now on we trust the peer for this author as long as for the whole pull. With is_first_only,
+ * that happens only if nothing of the author has come yet. */
+static void renew_trust(struct peer *peer, const uint8_t *author, bool is_first_only)
+{
+    struct pull *pull = &peer->pull;
+
+    for (size_t i = 0; i < pull->want_count; i++) {
+        struct pull_want *want = &pull->wants[i];
+
+        if (memcmp(want->author, author, GOSSIP_ID_SIZE) == 0 &&
+            !(is_first_only && want->trust.is_begun)) {
+            want->trust.proven_ms = peer->promise.proven_ms;
+            want->trust.is_begun = true;
+        }
+    }
+}
+
+/* Since when peer has been leaving an author out of its answers; 0 if it has not. */
+static uint64_t left_out_since(const struct gossip_node *node, const struct peer *peer,
+                               uint32_t author)
+{
+    if (node->now_ms >= peer->promise.left_out_until)
+        return 0;
+    if (author == NO_AUTHOR)
+        return peer->promise.unknown_ms;
+    return node->authors.items[author]->claim.peer == peer->number
+               ? node->authors.items[author]->claim.left_out_ms
+               : 0;
+}
+
+/* ---- Races. ---- */
+
+static uint64_t lap_ms(const struct peer *peer)
+{
+    return most(LAP_LEAST_MS, peer->rtt_ms);
+}
+
+static uint64_t rate_of(const struct gossip_node *node, const struct race_entry *entry)
+{
+    return most(entry->rate,
+                entry->bytes * 1000 / most(node->now_ms - entry->begun_ms, LAP_LEAST_MS));
+}
+
+/* How much a peer has sent of the run with this event. */
+static size_t lead_of(const struct gossip_node *node, const struct peer *peer, uint64_t next)
+{
+    const struct run *run = runs_at(&node->runs, peer->promise.race.author, next, peer->number);
+
+    return run == NULL || run->first > next ? 0 : run_arrived(run);
+}
+
+/* Whether peer has sent more than rival of the run that we need next of this author. */
+static bool leads(const struct gossip_node *node, const struct peer *peer, const struct peer *rival,
+                  const struct author *author)
+{
+    const struct run *own =
+        runs_at(&node->runs, author->stored.id, author->tail.seq + 1, peer->number);
+    const struct run *theirs =
+        runs_at(&node->runs, author->stored.id, author->tail.seq + 1, rival->number);
+
+    return own != NULL && own->first <= author->tail.seq + 1 &&
+           (theirs == NULL || run_arrived(own) > run_arrived(theirs));
+}
+
+/* Whether peer leads the one that was last asked for the author, and has sent most of the run. */
+static bool is_nearly_won(const struct gossip_node *node, const struct peer *peer,
+                          const struct author *author)
+{
+    const struct run *own =
+        runs_at(&node->runs, author->stored.id, author->tail.seq + 1, peer->number);
+
+    return own != NULL && 2 * run_arrived(own) > own->size &&
+           leads(node, peer, node->peers.items[author->claim.peer], author);
+}
+
+static bool beats(const struct gossip_node *node, const struct peer *rival, const struct peer *peer,
+                  uint64_t next)
+{
+    const struct race_entry *theirs = &rival->promise.race;
+    const struct race_entry *own = &peer->promise.race;
+
+    if (rival == peer || !rival->pull.open || theirs->begun_ms == 0 ||
+        memcmp(theirs->author, own->author, GOSSIP_ID_SIZE) != 0)
+        return false;
+    if (theirs->unproven > GOSSIP_RUN_SIZE_MAX || node->now_ms - theirs->new_ms > lap_ms(peer))
+        return false;
+    return MUCH_FASTER * rate_of(node, theirs) >= own->rate &&
+           lead_of(node, rival, next) >= lead_of(node, peer, next);
+}
+
+/* Returns the peer to which this one has lost a race, or NULL. */
+static struct peer *race(struct gossip_node *node, struct peer *peer,
+                         const struct wire_run_part *part, bool is_new)
+{
+    struct race_entry *entry = &peer->promise.race;
+    uint32_t author = authors_find(&node->authors, part->author);
+    uint64_t next = author == NO_AUTHOR ? 1 : node->authors.items[author]->tail.seq + 1;
+    uint64_t rate;
+
+    memcpy(entry->author, part->author, GOSSIP_ID_SIZE);
+    if (is_new)
+        entry->new_ms = node->now_ms;
+    /* Only bytes that bring the author's next event nearer count. Others cost a liar nothing. */
+    if (is_new && part->first <= next)
+        entry->bytes += part->data.size;
+    if (is_new && part->last < next) {
+        entry->unproven = 0;
+        entry->wins = 0;
+        entry->won_rate = 0;
+    } else if (is_new && part->first <= next) {
+        entry->unproven += part->data.size;
+    }
+    if (entry->begun_ms == 0)
+        entry->begun_ms = node->now_ms;
+    if (node->now_ms - entry->begun_ms < lap_ms(peer))
+        return NULL;
+    rate = entry->bytes * 1000 / (node->now_ms - entry->begun_ms);
+    entry->rate = entry->rate == 0 ? rate : (3 * entry->rate + rate) / 4;
+    entry->begun_ms = node->now_ms;
+    entry->bytes = 0;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *rival = node->peers.items[node->peers.met[i]];
+
+        if (!beats(node, rival, peer, next))
+            continue;
+        rival->promise.race.won_rate = most(rival->promise.race.won_rate, entry->rate);
+        while (rival->promise.race.wins < WINS_MAX &&
+               rival->promise.proven_ms + claims_trust_ms(node, rival) <
+                   node->now_ms + RACES_APART_MS)
+            rival->promise.race.wins++;
+        return rival;
+    }
+    return NULL;
+}
+
+/* The peer has lost a race, and the winner has its promise back. */
+static void yield(struct gossip_node *node, struct peer *peer, struct peer *winner)
+{
+    uint32_t author = authors_find(&node->authors, winner->promise.race.author);
+
+    peer->promise.passed_over = true;
+    release(node, peer);
+    if (peer->pull.want_count > 1)
+        peer_want_exchange(&node->peers, peer);
+    winner->promise.has_failed = false;
+    renew_trust(winner, winner->promise.race.author, false);
+    winner->promise.until_ms = promise_end(node, winner);
+    peer_stir(&node->peers, winner);
+    if (author != NO_AUTHOR)
+        grant(node->authors.items[author], winner, winner->promise.until_ms);
+}
+
+/* ---- Challenges. ---- */
+
+/* Whether peer promises at least twice of what source gives. Its part of the next run is lost if
+ * we change, so on mere hope we give up only what it has sent in so many seconds. */
+static bool promises_more(const struct gossip_node *node, const struct peer *peer,
+                          const struct peer *source, uint64_t seconds)
+{
+    const struct promise *promise = &source->promise;
+    uint64_t rate = promise->race.rate;
+    uint64_t offer = fitness_hope(node, peer);
+    bool is_told = source->fitness.rate != 0 && peer->fitness.rate != 0;
+    const struct run *run =
+        runs_at(&node->runs, promise->race.author,
+                authors_tail(&node->authors, promise->race.author) + 1, source->number);
+    uint64_t lead = run == NULL ? 0 : run_arrived(run);
+
+    if (!source->pull.open || rate == 0 || offer < 2 * rate ||
+        node->now_ms < peer->promise.challenge.barred_ms)
+        return false;
+    if (is_told && source->fitness.rate <= offer / 2) {
+        /* By its own word the source is at its limit, so our own line is not. */
+        if (5 * rate >= 3 * source->fitness.rate)
+            return run == NULL || lead <= most(seconds * rate, run->size / 2);
+    } else if (node->now_ms < promise->challenge.judge_ms || uplink_trip_ms(node) > HOPE_TRIP_MS ||
+               (source->fitness.rate != 0 && 3 * offer < 2 * fitness_rate(source))) {
+        return false;
+    }
+    return promise->challenge.mark == 0 && node->now_ms >= node->claims.try_ms &&
+           lead <= seconds * rate;
+}
+
+/* Whether another peer than this one is already asked in place of source. */
+static bool is_challenged(const struct gossip_node *node, const struct peer *source,
+                          const struct peer *but)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer != but && peer->pull.open && peer->promise.challenge.source == source)
+            return true;
+    }
+    return false;
+}
+
+static struct peer *find_source(const struct gossip_node *node)
+{
+    struct peer *source = NULL;
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->pull.open && peer->pull.want_count > 0 &&
+            (source == NULL || peer->promise.race.rate > source->promise.race.rate))
+            source = peer;
+    }
+    return source;
+}
+
+/* Whether source has told a limit, and peer might tell a better one. */
+static bool is_untold(const struct gossip_node *node, const struct peer *peer,
+                      const struct peer *source)
+{
+    return source->promise.race.rate != 0 && source->fitness.rate != 0 &&
+           source->fitness.rate != RATE_WIDE && peer->fitness.rate == 0 &&
+           fitness_is_worth_asking(node, peer);
+}
+
+int claims_seek(struct gossip_node *node)
+{
+    const struct peer *source = find_source(node);
+    struct peer *best = NULL;
+
+    if (source == NULL &&
+        (node->claims.refused_ms == 0 || node->now_ms - node->claims.refused_ms >= HUNGRY_MS))
+        return GOSSIP_OK;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (!peer_is_there(peer) || peer->pull.open || peer->exchange != EXCHANGE_NONE ||
+            node->now_ms - peer->promise.challenge.asked_ms < RETRY_MS + 4 * peer->rtt_ms)
+            continue;
+        if ((source == NULL || promises_more(node, peer, source, 1) ||
+             is_untold(node, peer, source)) &&
+            (best == NULL || fitness_outranks(node, peer, best)))
+            best = peer;
+    }
+    if (best == NULL)
+        return GOSSIP_OK;
+    if (source != NULL && is_untold(node, best, source))
+        return fitness_ask(node, best);
+    best->promise.challenge.asked_ms = node->now_ms;
+    peer_want_exchange(&node->peers, best);
+    return GOSSIP_OK;
+}
+
+static void bar(const struct gossip_node *node, struct challenge_entry *challenge)
+{
+    challenge->fails += challenge->fails < RETRY_DOUBLINGS;
+    challenge->barred_ms = node->now_ms + ((uint64_t)RETRY_MS << challenge->fails);
+}
+
+/* The first events have come from a challenger, and so has its rate. Returns the loser, or NULL.
+ * Our next ack tells that to stop. */
+static struct peer *take_over(struct gossip_node *node, struct peer *peer)
+{
+    struct challenge_entry *challenge = &peer->promise.challenge;
+    struct peer *source = challenge->source;
+
+    challenge->source = NULL;
+    if (!source->pull.open ||
+        memcmp(source->promise.race.author, peer->promise.race.author, GOSSIP_ID_SIZE) != 0)
+        return NULL;
+    if (!promises_more(node, peer, source, 3)) {
+        bar(node, challenge);
+        yield(node, peer, source);
+        return peer;
+    }
+    challenge->mark = source->promise.race.rate;
+    yield(node, source, peer);
+    return source;
+}
+
+/* A challenger has had its time, or its pull has ended before. */
+static void judge_challenge(struct gossip_node *node, struct peer *peer, bool has_paid)
+{
+    struct challenge_entry *challenge = &peer->promise.challenge;
+    struct claims *claims = &node->claims;
+
+    challenge->mark = 0;
+    if (has_paid) {
+        challenge->fails = claims->vain_tries = 0;
+        return;
+    }
+    bar(node, challenge);
+    claims->vain_tries += claims->vain_tries < RETRY_DOUBLINGS / 2;
+    claims->try_ms =
+        node->now_ms + ((RETRY_MS + WARM_UP_TRIPS * peer->near_ms) << 2 * claims->vain_tries);
+}
+
+/* ---- The course of a pull. ---- */
+
+/* An author is unknown until its first run is whole, so it has no claim yet. That run may have
+ * megabytes, which must not come from all peers at once. On a slow line, in a pull of many authors,
+ * or once a peer sends the run, one trusted peer is enough. */
+static bool is_asked_enough(const struct gossip_node *node, const uint8_t *author)
+{
+    unsigned asked = 0;
+
+    for (size_t i = 0; i < node->peers.count && asked < ASKED_MAX; i++) {
+        const struct peer *peer = node->peers.items[i];
+        bool is_large = peer->pull.is_paced || peer->pull.want_count > ASKED_MAX;
+
+        if (!peer->pull.open || peer->promise.has_failed || peer->promise.until_ms == UINT64_MAX)
+            continue;
+        for (size_t j = 0; j < peer->pull.want_count; j++) {
+            if (memcmp(peer->pull.wants[j].author, author, GOSSIP_ID_SIZE) == 0 &&
+                node->now_ms < trust_end(node, peer, &peer->pull.wants[j]))
+                asked += peer->pull.brought || is_large || uplink_is_slow(node) ? ASKED_MAX : 1;
+        }
+    }
+    return asked >= ASKED_MAX;
+}
+
+bool claims_allow(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    uint32_t number = authors_find(&node->authors, id);
+    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    /* If another peer is sending these events, this one may still be nearly done. */
+    bool is_allowed =
+        author == NULL ? !is_asked_enough(node, id)
+                       : !is_held_by_other(node, author, peer) || is_nearly_won(node, peer, author);
+
+    if (!is_allowed) {
+        struct peer *source =
+            author == NULL ? find_source(node) : node->peers.items[author->claim.peer];
+
+        is_allowed = source != NULL && promises_more(node, peer, source, 2) &&
+                     !is_challenged(node, source, peer);
+        if (is_allowed)
+            peer->promise.challenge.source = source;
+    }
+    peer->promise.passed_over = peer->promise.passed_over || !is_allowed;
+    return is_allowed;
+}
+
+void claims_add(struct gossip_node *node, struct peer *peer, struct pull_want *want)
+{
+    uint64_t left_out_ms = left_out_since(node, peer, want->number);
+    struct author *author = want->number == NO_AUTHOR ? NULL : node->authors.items[want->number];
+
+    want->trust = (struct trust){left_out_ms != 0 ? left_out_ms : node->now_ms, left_out_ms != 0};
+    if (author != NULL && !peer->promise.has_failed && !is_held_by_other(node, author, peer))
+        grant(author, peer, least(promise_end(node, peer), trust_end(node, peer, want)));
+}
+
+void claims_begin(struct gossip_node *node, struct peer *peer)
+{
+    struct race_entry *entry = &peer->promise.race;
+
+    peer->promise.until_ms = promise_end(node, peer);
+    peer->promise.proven_ms = node->now_ms;
+    entry->begun_ms = entry->bytes = entry->rate = 0;
+    peer->promise.challenge.mark = 0;
+    peer->promise.challenge.judge_ms =
+        node->now_ms + 2 * LAP_LEAST_MS + WARM_UP_TRIPS * peer->near_ms;
+}
+
+/* Some of the events that we asked for have come, so we still need not ask other peers for them. */
+static void prolong(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run)
+{
+    struct promise *promise = &peer->promise;
+    bool is_proven = authors_tail(&node->authors, run->author) >= run->last;
+    uint64_t end;
+    bool may_resume;
+
+    if (is_proven)
+        promise->proven_ms = node->now_ms;
+    /* An answer brings one author after another, so the time of each begins with its first part. */
+    renew_trust(peer, run->author, !is_proven);
+    end = promise->proven_ms + claims_trust_ms(node, peer);
+    /* On a slow line, a peer that goes on after a pause gets its promise back. The peers that were
+     * asked meanwhile hardly get through, and each of them would make us ask another. */
+    may_resume = uplink_is_slow(node) && node->now_ms < end && !promise->has_failed;
+    if (promise->until_ms == UINT64_MAX ? !may_resume : promise->until_ms >= end)
+        return;
+    promise->until_ms = least(promise_end(node, peer), end);
+    peer_stir(&node->peers, peer);
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        struct pull_want *want = &peer->pull.wants[i];
+        bool was_unknown = want->number == NO_AUTHOR;
+        struct author *author;
+
+        if (was_unknown)
+            want->number = authors_find(&node->authors, want->author);
+        if (want->number == NO_AUTHOR)
+            continue;
+        author = node->authors.items[want->number];
+        /* While the author was unknown, nobody could note which peer we asked. */
+        if (((was_unknown || may_resume) && claims_until_ms(author) <= node->now_ms) ||
+            (author->claim.peer == peer->number && claims_until_ms(author) > 0))
+            grant(author, peer, least(promise->until_ms, trust_end(node, peer, want)));
+    }
+}
+
+struct peer *claims_note_part(struct gossip_node *node, struct peer *peer,
+                              const struct wire_run_part *run, bool is_new)
+{
+    const struct challenge_entry *challenge = &peer->promise.challenge;
+    struct peer *loser = NULL;
+    struct peer *winner;
+
+    if (is_new)
+        prolong(node, peer, run);
+    winner = race(node, peer, run, is_new);
+    if (winner == NULL && is_new && challenge->source != NULL)
+        loser = take_over(node, peer);
+    if (loser == peer)
+        return peer;
+    if (challenge->mark != 0 && node->now_ms >= challenge->judge_ms)
+        judge_challenge(node, peer, 2 * rate_of(node, &peer->promise.race) >= 3 * challenge->mark);
+    if (winner != NULL)
+        yield(node, peer, winner);
+    return winner == NULL ? loser : peer;
+}
+
+bool claims_go_on(struct gossip_node *node, struct peer *peer)
+{
+    uint64_t end = peer->promise.proven_ms + claims_trust_ms(node, peer);
+
+    if (node->now_ms < end)
+        peer->promise.until_ms = least(promise_end(node, peer), end);
+    peer_stir(&node->peers, peer);
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        struct pull_want *want = &peer->pull.wants[i];
+        struct author *author;
+
+        want->number = authors_find(&node->authors, want->author);
+        if (want->number == NO_AUTHOR || authors_tail(&node->authors, want->author) >= want->last)
+            continue;
+        author = node->authors.items[want->number];
+        /* Another peer keeps its promise, but must not stop one that is nearly done. */
+        if (!is_held_by_other(node, author, peer))
+            grant(author, peer, least(peer->promise.until_ms, trust_end(node, peer, want)));
+        else if (!leads(node, peer, node->peers.items[author->claim.peer], author))
+            return false;
+    }
+    return true;
+}
+
+uint64_t claims_race_end_ms(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->promise.race.begun_ms == 0
+               ? 0
+               : peer->promise.proven_ms + 2 * claims_trust_ms(node, peer);
+}
+
+/* We did not ask some peers because this one was to send the events. We ask them now. On a
+ * slow line we ask only a few, because the digests of all would fill it for seconds. */
+static void ask_others(struct gossip_node *node, uint32_t number)
+{
+    size_t left = uplink_is_slow(node) ? ASKED_MAX : SIZE_MAX;
+
+    for (size_t i = 0; i < node->peers.count && left > 0; i++) {
+        struct peer *other = node->peers.items[i];
+
+        if (other->promise.passed_over && i != number) {
+            peer_want_exchange(&node->peers, other);
+            left -= other->state == GOSSIP_PEER_ALIVE;
+        }
+        other->promise.passed_over = false;
+    }
+}
+
+static bool has_moved(const struct gossip_node *node, const struct pull_want *want)
+{
+    return authors_tail(&node->authors, want->author) > want->tail ||
+           authors_cut(&node->authors, want->author) != want->had;
+}
+
+/* Notes which authors an answer has left out, so that the next pull wins no time for them. Unknown
+ * authors share one time, which begins anew whenever one of them has come. */
+static void note_left_out(struct gossip_node *node, struct peer *peer)
+{
+    struct pull *pull = &peer->pull;
+    uint64_t unknown_ms = 0;
+    bool has_new_author = false;
+
+    for (size_t i = 0; i < pull->want_count; i++) {
+        const struct pull_want *want = &pull->wants[i];
+        uint32_t author = authors_find(&node->authors, want->author);
+        bool is_left_out = !has_moved(node, want);
+
+        if (is_left_out)
+            peer->promise.left_out_until = node->now_ms + claims_trust_ms(node, peer);
+        has_new_author = has_new_author || (!is_left_out && want->tail == 0);
+        if (author == NO_AUTHOR)
+            unknown_ms = want->trust.proven_ms;
+        else if (!is_left_out || node->authors.items[author]->claim.peer == peer->number)
+            node->authors.items[author]->claim.left_out_ms =
+                is_left_out ? want->trust.proven_ms : 0;
+    }
+    if (unknown_ms != 0 || has_new_author)
+        peer->promise.unknown_ms = has_new_author ? 0 : unknown_ms;
+}
+
+bool claims_end(struct gossip_node *node, struct peer *peer)
+{
+    bool had_failed = peer->promise.has_failed;
+    size_t moved = 0;
+
+    for (size_t i = 0; i < peer->pull.want_count; i++)
+        moved += has_moved(node, &peer->pull.wants[i]);
+    release(node, peer);
+    if (peer->promise.challenge.source != NULL) {
+        /* It had no room for us, and has kept nobody else from being asked. */
+        peer->promise.challenge.source = NULL;
+        peer->promise.challenge.barred_ms = node->now_ms + RETRY_MS;
+        return true;
+    }
+    if (peer->promise.challenge.mark != 0)
+        judge_challenge(node, peer, peer->pull.received == peer->pull.count && moved > 0);
+    note_left_out(node, peer);
+    if (moved == peer->pull.want_count) {
+        peer->promise.has_failed = false;
+        return true;
+    }
+    if (moved == 0)
+        peer->promise.has_failed = true;
+    if (fitness_is_narrow(node, peer))
+        node->claims.refused_ms = node->now_ms;
+    ask_others(node, peer->number);
+    return moved > 0 || !had_failed;
+}
+
+void claims_time(struct gossip_node *node, struct peer *peer)
+{
+    if (!peer->pull.open || peer->promise.until_ms > node->now_ms)
+        return;
+    peer->promise.until_ms = UINT64_MAX;
+    ask_others(node, peer->number);
+}
+
+void claims_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct author *author = sample->author;
+    const struct peer *peer = sample->peer;
+
+    if (author != NULL && claims_until_ms(author) > node->now_ms) {
+        assert(author->claim.peer < node->peers.count);
+        assert(claims_until_ms(author) <= node->now_ms + 2 * PATIENCE_MAX_MS);
+    }
+    if (peer != NULL && peer->pull.open) {
+        assert(peers_next_due(&node->peers, peer->number, peer->promise.until_ms) == peer->number);
+        assert(peer->promise.race.wins <= WINS_MAX);
+    }
+}
