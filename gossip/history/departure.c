@@ -5,6 +5,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/hex.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/targets.h"
 
 /* The meta record's name: "left " and the author's id in hex. Its value is the id and the seq. */
 static const char prefix[] = "left ";

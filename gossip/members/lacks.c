@@ -6,6 +6,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 
 enum {
     BEHIND_PERIODS = 10,

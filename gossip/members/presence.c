@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/state/keepalive.h"
+#include "gossip/state/targets.h"
 
 enum {
     /* How long we believe a node that says it hears a silent peer. We ask again at least every

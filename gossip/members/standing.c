@@ -11,6 +11,7 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/targets.h"
 
 /* Whether an eviction of the issuer makes this certificate void. A removal does not. */
 static bool voids(const struct eviction *eviction, const uint8_t *issuer, const uint8_t *id)

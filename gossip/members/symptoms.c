@@ -1,6 +1,7 @@
 #include "gossip/members/symptoms.h"
 
 #include "gossip/base/least.h"
+#include "gossip/state/rtt.h"
 
 enum {
     UNANSWERED_PERIODS = 30,

@@ -10,6 +10,7 @@
 #include "gossip/members/route.h"
 #include "gossip/publish/originals.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 
 enum {
     ATTEMPTS_MAX = 10,

@@ -1,6 +1,7 @@
 #include "gossip/state/pace.h"
 
 #include "gossip/base/least.h"
+#include "gossip/state/keepalive.h"
 
 enum {
     /* Several peers often fall silent together, and on a bad link many are heard again at once.

@@ -1,11 +1,9 @@
 #include "gossip/state/peers.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/array.h"
-#include "gossip/base/least.h"
 
 bool peer_has_open_exchange(const struct peer *peer)
 {
@@ -142,98 +140,6 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
     }
 }
 
-void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
-{
-    peer->rtt_ms = rtt_ms > peer->rtt_ms ? rtt_ms : (3 * peer->rtt_ms + rtt_ms) / 4;
-    peer->near_ms = rtt_ms < peer->near_ms ? rtt_ms : (15 * peer->near_ms + rtt_ms + 15) / 16;
-}
-
-void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms)
-{
-    uint64_t rtt_ms = now_ms - sent_ms;
-
-    if (peer->leap_ms != 0 && sent_ms >= peer->leap_ms) {
-        if (rtt_ms <= 2 * peer->usual_ms + RTT_FAR_MS)
-            peer->rtt_ms = peer->usual_ms;
-        peer->leap_ms = 0;
-    } else if (peer->leap_ms == 0 && rtt_ms > peer_patience(peer)) {
-        peer->usual_ms = peer->rtt_ms;
-        peer->leap_ms = now_ms;
-        peer_want_exchange(peers, peer);
-    }
-    peer_note_rtt(peer, rtt_ms);
-}
-
-uint64_t peer_patience(const struct peer *peer)
-{
-    uint64_t patience = 2 * peer->rtt_ms + 200;
-
-    return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
-}
-
-static bool fell_silent_together(const struct peer *a, const struct peer *b)
-{
-    return a->presence.silent_ms != 0 && b->presence.silent_ms != 0 &&
-           a->presence.silent_ms < b->presence.silent_ms + TOGETHER_MS &&
-           b->presence.silent_ms < a->presence.silent_ms + TOGETHER_MS;
-}
-
-void peers_note_firewall(struct peers *peers, struct peer *peer)
-{
-    size_t kept = 0;
-
-    for (size_t i = 0; i < peers->count; i++) {
-        const struct peer *other = peers->items[i];
-
-        if (other == peer)
-            continue;
-        if (fell_silent_together(other, peer))
-            return; /* The network has failed, not a firewall. */
-        kept += other->presence.keep_ms != 0;
-    }
-    if (peer->presence.quiet_ms < KEEP_LEAST_MS || kept >= KEPT_OPEN_MAX)
-        return;
-    peer->presence.keep_ms =
-        peer->presence.keep_ms == 0 ? KEEP_FIRST_MS : peer->presence.keep_ms / 2;
-    peer->presence.keep_ms = most(peer->presence.keep_ms, KEEP_LEAST_MS);
-}
-
-uint64_t peer_keep_due(const struct peer *peer)
-{
-    return peer->presence.keep_ms == 0 ? UINT64_MAX
-                                       : peer->presence.heard_ms + peer->presence.keep_ms;
-}
-
-void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms)
-{
-    uint64_t pause = now_ms - peer->presence.opened_ms;
-
-    peer->presence.opened_ms = now_ms;
-    if (pause > KEEP_LEAST_MS + KEEP_LEAST_MS / 8)
-        peer->presence.leaned = 0;
-    else if (pause >= KEEP_LEAST_MS - KEEP_LEAST_MS / 8)
-        peer->presence.leaned++;
-    peers->has_leaning = peers->has_leaning || peer_leans(peer);
-}
-
-bool peer_leans(const struct peer *peer)
-{
-    return peer->presence.leaned >= LEANS_AFTER;
-}
-
-void peers_stir_leaning(struct peers *peers)
-{
-    bool has_leaning = false;
-
-    for (size_t i = 0; i < peers->met_count; i++) {
-        if (!peer_leans(peers->items[peers->met[i]]))
-            continue;
-        peer_stir(peers, peers->items[peers->met[i]]);
-        has_leaning = true;
-    }
-    peers->has_leaning = has_leaning;
-}
-
 uint64_t peer_key_digits(const struct certificate *certificate)
 {
     uint64_t digits = 0;
@@ -273,6 +179,18 @@ void peers_stir(struct peers *peers)
 {
     for (uint32_t i = 0; i < peers->count; i++)
         peer_stir(peers, peers->items[i]);
+}
+
+void peers_ask_all(struct peers *peers)
+{
+    for (size_t i = 0; i < peers->count; i++) {
+        if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
+            peer_want_exchange(peers, peers->items[i]);
+        else
+            peers->items[i]->exchange =
+                peer_has_open_exchange(peers->items[i]) ? EXCHANGE_OPEN : EXCHANGE_NONE;
+    }
+    peers_stir(peers);
 }
 
 uint32_t peers_next_due(const struct peers *peers, uint32_t number, uint64_t now_ms)
@@ -505,205 +423,4 @@ bool peer_boot_is_past(const struct peer *peer, uint64_t boot_id)
             return true;
     }
     return false;
-}
-
-struct target *targets_find(struct peers *peers, const struct gossip_address *address)
-{
-    for (size_t i = 0; i < peers->target_count; i++) {
-        if (address_equal(&peers->targets[i].address, address))
-            return &peers->targets[i];
-    }
-    return NULL;
-}
-
-/* Of the addresses that were only heard of and got a hello, the one that left the most hellos
- * unanswered; NULL if there is none. */
-static struct target *targets_hopeless(struct peers *peers)
-{
-    struct target *hopeless = NULL;
-
-    for (size_t i = 0; i < peers->target_count; i++) {
-        struct target *target = &peers->targets[i];
-
-        if (!target->configured && !target->kept && target->tries > 0 &&
-            (hopeless == NULL || target->tries > hopeless->tries))
-            hopeless = target;
-    }
-    return hopeless;
-}
-
-void targets_make_room(struct peers *peers)
-{
-    struct target *target = NULL;
-
-    if (peers->target_count == TARGETS_MAX)
-        target = targets_hopeless(peers);
-    if (target != NULL)
-        targets_remove(peers, target);
-}
-
-static int targets_reserve(struct peers *peers, size_t count)
-{
-    struct target *targets =
-        array_reserve(peers->targets, &peers->target_capacity, count, sizeof(*targets));
-
-    if (targets == NULL)
-        return GOSSIP_ERR_NOMEM;
-    peers->targets = targets;
-    return GOSSIP_OK;
-}
-
-int targets_add(struct peers *peers, const struct gossip_address *address, uint32_t peer,
-                uint64_t due_ms, uint64_t interval_ms, struct target **ret_target)
-{
-    struct target *target = targets_find(peers, address);
-
-    if (target != NULL) {
-        if (peer != NO_PEER)
-            target->peer = peer;
-        targets_stir(peers);
-        *ret_target = target;
-        return GOSSIP_OK;
-    }
-    if (peers->target_count == TARGETS_MAX)
-        return GOSSIP_ERR_LIMIT;
-    if (targets_reserve(peers, peers->target_count + 1) < 0)
-        return GOSSIP_ERR_NOMEM;
-    target = &peers->targets[peers->target_count++];
-    *target = (struct target){
-        .address = *address, .peer = peer, .due_ms = due_ms, .interval_ms = interval_ms};
-    targets_stir(peers);
-    *ret_target = target;
-    return GOSSIP_OK;
-}
-
-void targets_remove(struct peers *peers, struct target *target)
-{
-    size_t index = (size_t)(target - peers->targets);
-
-    memmove(target, target + 1, (peers->target_count - index - 1) * sizeof(*target));
-    peers->target_count--;
-}
-
-void targets_hand_over(struct peers *peers, uint32_t gone)
-{
-    for (size_t i = 0; i < peers->target_count; i++) {
-        struct target *target = &peers->targets[i];
-
-        for (uint32_t j = 0; j < peers->count && target->kept && target->peer == gone; j++) {
-            const struct peer *heir = peers->items[j];
-
-            if (heir->end == NULL && !heir->has_left &&
-                address_equal(&heir->address, &target->address))
-                target->peer = j;
-        }
-    }
-    targets_stir(peers);
-}
-
-bool target_is_spent(const struct target *target)
-{
-    return !target->configured && !target->kept && target->tries >= GOSSIP_HELLOS_TOLD;
-}
-
-void target_allow_one(struct peers *peers, struct target *target, uint64_t soon_ms)
-{
-    if (target->configured || target->kept)
-        return;
-    target->tries = GOSSIP_HELLOS_TOLD - 1;
-    target->due_ms = least(target->due_ms, soon_ms);
-    targets_stir(peers);
-}
-
-static bool is_among(const struct gossip_address *addresses, size_t count,
-                     const struct gossip_address *address)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (address_equal(&addresses[i], address))
-            return true;
-    }
-    return false;
-}
-
-/* Whether a target may be removed for an address that is being configured: either it was only heard
- * of, or the peer there is alive and gets a new target when it falls silent. */
-static bool may_give_way(const struct peers *peers, const struct target *target,
-                         const struct gossip_address *addresses, size_t count)
-{
-    return (!target->kept || target_rests(peers, target)) &&
-           !is_among(addresses, count, &target->address);
-}
-
-/* Makes room for more targets. If there is none: LIMIT, and nothing has changed. */
-static int give_way(struct peers *peers, size_t more, const struct gossip_address *addresses,
-                    size_t count)
-{
-    size_t excess =
-        peers->target_count + more > TARGETS_MAX ? peers->target_count + more - TARGETS_MAX : 0;
-    size_t found = 0;
-
-    for (size_t i = 0; i < peers->target_count; i++)
-        found += may_give_way(peers, &peers->targets[i], addresses, count);
-    if (found < excess)
-        return GOSSIP_ERR_LIMIT;
-    for (size_t i = peers->target_count; i > 0 && excess > 0; i--) {
-        if (!may_give_way(peers, &peers->targets[i - 1], addresses, count))
-            continue;
-        targets_remove(peers, &peers->targets[i - 1]);
-        excess--;
-    }
-    return GOSSIP_OK;
-}
-
-int targets_configure(struct peers *peers, const struct gossip_address *addresses, size_t count,
-                      uint64_t now_ms, uint64_t interval_ms)
-{
-    size_t more = 0;
-    int error;
-
-    for (size_t i = 0; i < count; i++)
-        more +=
-            targets_find(peers, &addresses[i]) == NULL && !is_among(addresses, i, &addresses[i]);
-    if (more > TARGETS_MAX)
-        return GOSSIP_ERR_LIMIT;
-    error = targets_reserve(peers, peers->target_count + more);
-    if (error >= 0)
-        error = give_way(peers, more, addresses, count);
-    if (error < 0)
-        return error;
-    for (size_t i = 0; i < peers->target_count; i++) {
-        struct target *target = &peers->targets[i];
-
-        if (!target->configured || is_among(addresses, count, &target->address))
-            continue;
-        target->configured = false;
-        target->tries = 0; /* From now on it counts as an address that was only heard of. */
-    }
-    for (size_t i = 0; i < count; i++) {
-        struct target *target;
-
-        error = targets_add(peers, &addresses[i], NO_PEER, now_ms, interval_ms, &target);
-        assert(error == GOSSIP_OK); /* There is room. */
-        target->configured = true;
-        target->urgent = !target->is_self;
-        target->due_ms = now_ms;
-        target->interval_ms = interval_ms;
-    }
-    targets_stir(peers);
-    for (size_t i = 0; i < peers->count; i++) {
-        if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
-            peer_want_exchange(peers, peers->items[i]);
-        else
-            peers->items[i]->exchange =
-                peer_has_open_exchange(peers->items[i]) ? EXCHANGE_OPEN : EXCHANGE_NONE;
-    }
-    peers_stir(peers);
-    return GOSSIP_OK;
-}
-
-bool target_rests(const struct peers *peers, const struct target *target)
-{
-    return !target->urgent && target->once == NULL && target->peer != NO_PEER &&
-           (peers->items[target->peer]->state == GOSSIP_PEER_ALIVE ||
-            (peers->items[target->peer]->has_left && !target->configured));
 }

@@ -1,6 +1,5 @@
 /*
- * The other members of the cluster: their addresses, and the state of our contact with each. Also
- * the addresses that we say hello to unasked.
+ * The other members of the cluster: their addresses, and the state of our contact with each.
  */
 #ifndef GOSSIP_PEERS_H
 #define GOSSIP_PEERS_H
@@ -15,19 +14,15 @@
 #include "gossip/state/symptoms.h"
 
 struct flow;
-struct keyring_entry;
 struct proof_half;
 struct signed_record;
+struct target;
 
 #define NO_PEER UINT32_MAX
 
 enum {
-    TARGETS_MAX = 1024,
     /* At one exchange a second, an answer still counts after a quarter of a minute. */
     EXCHANGES_KEPT = 16,
-    /* Hellos to one address that may wait for their welcome. On a slow path the welcome comes
-     * late. */
-    HELLOS_KEPT = 16,
     /* One answer of a peer covers at most this many authors. */
     WITNESSES_OF_PEER = GOSSIP_WANTS_MAX,
     /* A token is valid for two minutes. Hardly any node starts more often in that time. */
@@ -41,16 +36,6 @@ enum {
     RTT_FAR_MS = 30,   /* More than a local network takes. */
     RTT_SLOW_MS = 750, /* More than an idle link by satellite takes. */
     PATIENCE_MAX_MS = 30000,
-    /* Most firewalls and NATs forget a UDP flow after 120 s without a datagram, some after 30 s
-     * (RFC 4787, 4.3; nf_conntrack_udp_timeout_stream and nf_conntrack_udp_timeout). */
-    KEEP_FIRST_MS = 100000,
-    KEEP_LEAST_MS = 25000,
-    /* For peer_leans(): exchanges in a row at the pace of a node that has no other peer. */
-    LEANS_AFTER = 2,
-    /* If two peers fell silent within this time, the network failed, not a firewall. */
-    TOGETHER_MS = 120000,
-    /* Keep the way open to at most this many peers. The others hear of events when they ask. */
-    KEPT_OPEN_MAX = 4,
     ASKERS_KEPT = 4, /* Peers that wait for our word on one other peer. */
 };
 
@@ -188,7 +173,7 @@ enum suspicion {
 
 /* The evidence that a peer is there. members/presence.h explains it, and draws the conclusions. */
 struct presence {
-    /* peers.c assigns these. */
+    /* peers.c and keepalive.c assign these. */
     bool heard;         /* The peer has sent something valid since this process started. */
     uint64_t heard_ms;  /* When it last did. */
     unsigned missed;    /* Unanswered exchanges in a row. Any valid datagram resets the count. */
@@ -420,30 +405,6 @@ struct peer {
     bool has_overstepped; /* We have refused an event that none of them covers. */
 };
 
-/* An address that we say hello to. */
-struct target {
-    struct gossip_address address;
-    uint32_t peer;   /* The peer that is probably there, or NO_PEER. */
-    bool configured; /* By the user: try it for ever. */
-    bool kept;       /* A peer was last proven here: try it for ever. */
-    bool is_hearsay; /* The peer that named it does not hear the node there. */
-    bool is_self;    /* It is our own address. */
-    bool is_foreign; /* The last hello from there was of another cluster. */
-    /* Say hello even if the peer there is alive: its boot or address may have changed. */
-    bool urgent;
-    /* greet_once() has asked for a hello with this secret; or NULL. */
-    const struct keyring_entry *once;
-    struct sent_hello {
-        bool waiting; /* For its welcome. */
-        uint8_t nonce[GOSSIP_NONCE_SIZE];
-        uint64_t sent_ms;
-    } hellos[HELLOS_KEPT]; /* The last ones, in a ring. */
-    unsigned sent;         /* Hellos sent so far. */
-    unsigned tries;        /* Hellos since the last sign of life from there. */
-    uint64_t due_ms;       /* When the next hello may go. */
-    uint64_t interval_ms;  /* From that hello to the next; it grows each time. */
-};
-
 /* What this node has learnt of its own network: liveness.c. */
 struct hearing {
     unsigned doubt; /* Grows when peers answer only after several tries. */
@@ -525,6 +486,9 @@ void peer_want_exchange(struct peers *peers, struct peer *peer);
 void peer_begin_exchange(struct peer *peer);
 void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no longer. */
 
+/* Wants an exchange with each alive peer, and with no other. */
+void peers_ask_all(struct peers *peers);
+
 /* Notes that something valid has come from peer. So the peer is there: it has missed nothing, and
  * nobody need be asked about it any more. */
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
@@ -568,35 +532,6 @@ uint32_t peers_met_from(const struct peers *peers, size_t start, size_t turn);
 /* Notes that peer is silent, or out. We wait for nothing of it any more. */
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 
-/* Notes how long peer took to answer. */
-void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
-
-/* The same for the answer to what was sent at sent_ms. After a stall at either end, answers come
- * late although the path is as quick as before. So if one outlasts our patience, this asks for
- * another exchange, and forgets the leap if that is answered as usual. */
-void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms);
-
-/* How long to wait for an answer of peer. After that, what was sent counts as lost. */
-uint64_t peer_patience(const struct peer *peer);
-
-/* Call this when a silent peer speaks to us first, as if it had never noticed. If no other peer
- * fell silent at about the same time, and the pause before was long, there is probably a firewall,
- * which lets in only peers that we have written to lately. From now on we keep the way open. */
-void peers_note_firewall(struct peers *peers, struct peer *peer);
-
-/* When the next datagram must pass at the latest to keep the way open; UINT64_MAX: never. */
-uint64_t peer_keep_due(const struct peer *peer);
-
-/* Call this when peer begins an exchange with us. */
-void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms);
-
-/* Whether peer seems to hear of events only from us. A node with one peer asks it every
- * KEEP_LEAST_MS when idle. A node with more peers asks them in turn, so less often. */
-bool peer_leans(const struct peer *peer);
-
-/* Peers that hear of events only from this node are due soon. */
-void peers_stir_leaning(struct peers *peers);
-
 /* The first 64 bits of a member's key. They tell members of the same name apart. */
 uint64_t peer_key_digits(const struct certificate *certificate);
 
@@ -626,44 +561,5 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter);
 
 /* Whether a later boot has followed this one. */
 bool peer_boot_is_past(const struct peer *peer, uint64_t boot_id);
-
-/* The target at address, or NULL; lent until a target is added or removed. */
-struct target *targets_find(struct peers *peers, const struct gossip_address *address);
-
-/* Adds an address that gets a hello at due_ms and then every interval_ms, ever more slowly. If the
- * address is there already, it keeps its pace. *ret_target is lent as above. LIMIT (too many),
- * NOMEM. */
-int targets_add(struct peers *peers, const struct gossip_address *address, uint32_t peer,
-                uint64_t due_ms, uint64_t interval_ms, struct target **ret_target);
-
-/* Makes room in a full table for an address that has been proven: removes an address that was only
- * heard of and has not answered. Do not call it for an address that was only heard of, or nothing
- * would bound our hellos. */
-void targets_make_room(struct peers *peers);
-
-void targets_remove(struct peers *peers, struct target *target);
-
-/* Several keys can have been proven last at one address, as when a machine gets a new key. So each
- * kept target of a peer that is gone passes to one of them that is neither out nor has left. */
-void targets_hand_over(struct peers *peers, uint32_t gone);
-
-/* Whether a target that was only heard of has got all its hellos. It still waits for a late
- * welcome, and is then removed. */
-bool target_is_spent(const struct target *target);
-
-/* Lets a target that was only heard of get one more hello, at soon_ms at the latest. Call it when
- * something has come from there. */
-void target_allow_one(struct peers *peers, struct target *target, uint64_t soon_ms);
-
-/* Makes these the configured addresses, which are tried for ever; earlier ones no longer are. Each
- * gets a hello at once, even if a peer there is alive. All alive peers are asked whether they still
- * are: when names resolve to new addresses, nodes have moved. LIMIT (too many), NOMEM; then nothing
- * has changed. */
-int targets_configure(struct peers *peers, const struct gossip_address *addresses, size_t count,
-                      uint64_t now_ms, uint64_t interval_ms);
-
-/* Whether a target needs no hello: the peer there is alive or has left, and the target is not
- * urgent, nor has a single hello been asked for. */
-bool target_rests(const struct peers *peers, const struct target *target);
 
 #endif

@@ -121,14 +121,18 @@ struct greeter {
     uint8_t token_key[32];
     struct bucket strangers;        /* Limits hellos of unknown keys. */
     struct heard_hellos own_hellos; /* Hellos in the name of our own key. */
-    struct bucket wakes;            /* Limits the hellos that own events cause. */
-    uint64_t wake_ms;               /* The next event that may cause some comes after this. */
-    unsigned calls;                 /* Rounds of hellos that greet_call() has yet to send. */
-    uint64_t call_ms;               /* When the next of these rounds may go. */
     struct bucket meetings;         /* Empty while we meet a crowd. */
-    uint64_t turn_ms;               /* A slow line has room for the next meeting then. */
     uint64_t crowded_ms;            /* When we last found it empty. */
-    size_t next_called;             /* The target with which that round begins. */
+};
+
+/* When hellos go, beside the pace of each target: dialer.c. */
+struct dialer {
+    struct bucket wakes; /* Limits the hellos that own events cause. */
+    uint64_t wake_ms;    /* The next event that may cause some comes after this. */
+    unsigned calls;      /* Rounds of hellos that dialer_call() has yet to send. */
+    uint64_t call_ms;    /* When the next of these rounds may go. */
+    size_t next_called;  /* The target with which that round begins. */
+    uint64_t turn_ms;    /* A slow line has room for the next meeting then. */
 };
 
 /* The beacons that we have answered: beacons.c. */
@@ -422,6 +426,7 @@ struct gossip_node {
 
     /* Talking to peers. */
     struct greeter greeter;
+    struct dialer dialer;
     struct beacons beacons;
     struct amnesia amnesia;
     struct clone clone;

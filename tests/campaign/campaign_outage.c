@@ -1,5 +1,6 @@
 /* I13 and I14 in a calm cluster: a death after a stall is noticed, and two nodes that have swapped
  * their addresses find each other. */
+#include "gossip/state/rtt.h"
 #include "tests/campaign/campaign_state.h"
 
 #include <inttypes.h>

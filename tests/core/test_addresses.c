@@ -6,7 +6,7 @@
 #include "gossip/members/renewals.h"
 #include "gossip/sync/contact/addresses.h"
 #include "gossip/sync/contact/authentication.h"
-#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/contact/dialer.h"
 #include "tests/core/halted.h"
 
 static enum gossip_verdict name_address(enum message_kind kind, const uint8_t *id,
@@ -88,7 +88,7 @@ GUARD(naming_an_address_again_brings_it_no_more_hellos)
     halt(2);
     for (size_t i = 0; i < 8; i++) {
         name_address(MESSAGE_ADDRESSES, n1->records.hash, address);
-        OK(greet_time(n1));
+        OK(dialer_time(n1));
         pass(n1, n1->options.period_ms);
     }
     assert_int_equal(count_sent(n1, NULL, SENT_HELLO), GOSSIP_HELLOS_TOLD);
@@ -240,7 +240,7 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
         }
         for (int i = 0; i < (is_often ? 5 : why == TOO_SOON); i++) {
             pass(n1, n1->options.period_ms);
-            greet_wake(n1);
+            dialer_wake(n1);
             target->due_ms = n1->now_ms + STORY_HOUR_MS;
         }
         pass(n1, (1 + is_often) * n1->options.period_ms - (why == TOO_SOON));
@@ -284,7 +284,7 @@ GUARD(only_the_address_of_an_expired_guest_is_forgotten)
         n1->peers.items[0]->absence.before_ms = why == NOT_EXPIRED ? 0 : ABSENT_MS;
         add_member(n1, 2, 0);
         n1->peers.items[1]->state = why == CUT_OFF ? GOSSIP_PEER_SILENT : GOSSIP_PEER_ALIVE;
-        OK(greet_time(n1));
+        OK(dialer_time(n1));
         assert_int_equal(count_sent(n1, NULL, SENT_HELLO), why != EXPIRED);
     }
 }

@@ -4,6 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/lacks.h"
+#include "gossip/state/rtt.h"
 #include "tests/core/halted.h"
 
 GUARD(exchange_shows_who_lacks_what)

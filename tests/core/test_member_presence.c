@@ -4,6 +4,7 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/contact/suspicion.h"
 #include "tests/core/halted.h"

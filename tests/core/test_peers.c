@@ -1,3 +1,4 @@
+#include "gossip/state/keepalive.h"
 #include "gossip/state/peers.h"
 
 #include <setjmp.h>
@@ -8,6 +9,8 @@
 #include <cmocka.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/state/rtt.h"
+#include "gossip/sync/contact/dialer.h"
 #include "tests/support/property.h"
 
 static struct gossip_address address(unsigned number)
@@ -67,11 +70,11 @@ static void test_configure(void **state)
     struct target *target;
 
     (void)state;
-    assert_int_equal(targets_configure(&peers, given, 3, 5, 1000), GOSSIP_OK);
+    assert_int_equal(dialer_configure(&peers, given, 3, 5, 1000), GOSSIP_OK);
     assert_int_equal(peers.target_count, 2);
     targets_find(&peers, &given[1])->due_ms = 70000;
     targets_find(&peers, &given[0])->tries = 100;
-    assert_int_equal(targets_configure(&peers, later, 2, 10, 1000), GOSSIP_OK);
+    assert_int_equal(dialer_configure(&peers, later, 2, 10, 1000), GOSSIP_OK);
     assert_int_equal(peers.target_count, 3);
     for (size_t i = 0; i < 2; i++) {
         target = targets_find(&peers, &later[i]);
@@ -85,14 +88,14 @@ static void test_configure(void **state)
     target->kept = true;
     for (unsigned i = 0; i <= TARGETS_MAX; i++)
         many[i] = address(10 + i);
-    assert_int_equal(targets_configure(&peers, many, TARGETS_MAX + 1, 20, 1000), GOSSIP_ERR_LIMIT);
-    assert_int_equal(targets_configure(&peers, many, TARGETS_MAX, 20, 1000), GOSSIP_ERR_LIMIT);
+    assert_int_equal(dialer_configure(&peers, many, TARGETS_MAX + 1, 20, 1000), GOSSIP_ERR_LIMIT);
+    assert_int_equal(dialer_configure(&peers, many, TARGETS_MAX, 20, 1000), GOSSIP_ERR_LIMIT);
     assert_true(targets_find(&peers, &later[0])->configured);
-    assert_int_equal(targets_configure(&peers, many, TARGETS_MAX - 1, 20, 1000), GOSSIP_OK);
+    assert_int_equal(dialer_configure(&peers, many, TARGETS_MAX - 1, 20, 1000), GOSSIP_OK);
     assert_int_equal(peers.target_count, TARGETS_MAX);
     assert_non_null(targets_find(&peers, &given[0]));
     assert_null(targets_find(&peers, &later[0]));
-    assert_int_equal(targets_configure(&peers, NULL, 0, 30, 1000), GOSSIP_OK);
+    assert_int_equal(dialer_configure(&peers, NULL, 0, 30, 1000), GOSSIP_OK);
     assert_false(targets_find(&peers, &many[0])->configured);
     peers_clear(&peers);
 }

@@ -3,6 +3,7 @@
  * halted world (halted.h).
  */
 #include "cmd/sim/world/world_state.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/claims.h"
 #include "gossip/sync/fetch/pull.h"
 #include "gossip/sync/fetch/receive.h"

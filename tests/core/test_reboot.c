@@ -8,6 +8,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/renewal.h"
+#include "gossip/state/rtt.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_branches.h"
 

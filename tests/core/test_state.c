@@ -9,6 +9,7 @@
 
 #include "gossip/library/disk/rebuild.h"
 #include "gossip/library/service.h"
+#include "gossip/state/targets.h"
 #include "gossip/sync/send/flow.h"
 #include "tests/core/halted.h"
 

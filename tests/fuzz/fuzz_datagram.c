@@ -20,6 +20,7 @@
 #include "gossip/format/eviction.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
+#include "gossip/state/targets.h"
 #include "gossip/sync/contact/beacons.h"
 #include "gossip/sync/fetch/audit.h"
 #include "gossip/sync/recovery/gap.h"

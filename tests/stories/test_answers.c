@@ -2,6 +2,7 @@
  * What one member asks, claims or says costs the others little: reads of the store, datagrams to
  * third parties, and time are bounded, whoever it is.
  */
+#include "gossip/state/rtt.h"
 #include "tests/support/evil.h"
 
 #include <limits.h>

@@ -3,6 +3,7 @@
  * within its bounds and delays nobody else. After each story the honest nodes agree among
  * themselves and their stores hold against themselves.
  */
+#include "gossip/state/targets.h"
 #include "tests/support/evil.h"
 
 #include <setjmp.h>

@@ -68,6 +68,7 @@ SYNC_ROWS = {
     ],
     "gossip/sync/contact": [
         ["skew", "authentication"],
+        ["dialer"],
         ["liveness suspicion addresses", "refuse"],
         ["greet clone"],
         ["beacons"],
@@ -183,6 +184,8 @@ FIELD_OWNERS = {
     "state/pace": ["pace", "reports.next"],
     "state/peers": ["peers", "peer.holdings", "peer.presence", "presence", "peer.fitness", "peer.forward",
                     "peer.lease"],
+    "state/targets": ["peers.targets", "peers.target_count", "target.address", "target.peer"],
+    "state/keepalive": ["presence.keep_ms", "presence.opened_ms", "presence.leaned", "peers.has_leaning"],
     "state/mentions": ["mentions"],
     "state/references": ["references"],
     "floors/repack": ["floor.repack"],
@@ -247,7 +250,8 @@ FIELD_OWNERS = {
     "sync/fetch/forks": ["inquiries", "inquiry"],
     "sync/recovery/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason", "floor.giver"],
     "sync/progress/catch_up": ["goals", "goal", "lasting.marks"],
-    "sync/contact/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
+    "sync/contact/greet": ["greeter"],
+    "sync/contact/dialer": ["dialer", "target", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
     "sync/contact/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms",
                       "presence.goodbye_ms", "presence.vain_tests", "presence.tested_ms"],
     "sync/send/pages": ["gossip_node.pages"],
@@ -263,9 +267,8 @@ FIELD_OWNERS = {
 }
 # Fields of a node that only their owner may even read. Others ask it named questions.
 PRIVATE_FIELDS = {"uplink": "sync/send/uplink"}
-# Every module adds to the counters, and to the stamp when it has seen or written an event. A target,
-# like an author and the loose fields of a peer, has no single owner.
-SHARED_FIELDS = {"gossip_node.stats", "gossip_node.hlc", "target"}
+# Every module adds to the counters, and to the stamp when it has seen or written an event.
+SHARED_FIELDS = {"gossip_node.stats", "gossip_node.hlc"}
 # Who still assigns what another owns. Add nothing: call a function of the owner. The check also
 # fails for an entry that is not needed any more.
 FOREIGN_WRITES = {

@@ -14,7 +14,7 @@
 #include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/contact/skew.h"
 #include "gossip/sync/progress/catch_up.h"
 #include "gossip/sync/progress/readiness.h"
@@ -34,7 +34,7 @@ static bool pursue(struct gossip *gossip, struct peer *peer, uint64_t mark)
 uint64_t host_call_unheard(struct gossip *gossip)
 {
     gossip->deadline_ms = 0;
-    return handle_now_ms(gossip) + greet_call(gossip->node);
+    return handle_now_ms(gossip) + dialer_call(gossip->node);
 }
 
 bool host_awaits(struct gossip *gossip, uint64_t until_ms)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/library/handle.h"
+#include "gossip/sync/contact/dialer.h"
 
 bool joins_are_valid(const struct gossip_address *joins, size_t count)
 {
@@ -28,8 +29,8 @@ int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, 
         return GOSSIP_ERR_NOMEM;
     if (count > 0)
         memcpy(copy, joins, count * sizeof(*copy));
-    error = targets_configure(&gossip->node->peers, copy, count, gossip->node->now_ms,
-                              gossip->options.period_ms);
+    error = dialer_configure(&gossip->node->peers, copy, count, gossip->node->now_ms,
+                             gossip->options.period_ms);
     if (error < 0) {
         free(copy);
         return error;

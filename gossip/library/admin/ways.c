@@ -6,7 +6,7 @@
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
 #include "gossip/sync/contact/authentication.h"
-#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/contact/dialer.h"
 
 enum {
     /* The address at which the inviter was last heard gets this long to answer. Then the pause
@@ -118,9 +118,7 @@ static void answer_joins(struct gossip *gossip)
 
         if (target == NULL || !target->configured || target->peer != NO_PEER)
             continue;
-        target->peer = inviter->number;
-        target->urgent = false;
-        targets_stir(&gossip->node->peers);
+        dialer_note_answered(gossip->node, target, inviter->number);
         gossip->deadline_ms = 0;
     }
 }
@@ -136,7 +134,7 @@ static int try_way(struct gossip *gossip, struct way *way)
     if (target != NULL && (target->is_self || (round > 0 && (target->kept || target->configured))))
         return GOSSIP_OK; /* It is our own address, or has hellos of its own. */
     gossip->deadline_ms = 0;
-    return greet_once(node, &way->address, authentication_choose(node, round));
+    return dialer_once(node, &way->address, authentication_choose(node, round));
 }
 
 int ways_work(struct gossip *gossip)

@@ -6,6 +6,8 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/contact/liveness.h"
 
 enum {
@@ -113,37 +115,11 @@ int addresses_advertise(struct gossip_node *node, struct peer *peer)
 
 int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
 {
-    uint64_t soon = node->now_ms + node->options.period_ms;
-    struct target *target;
-    int error =
-        targets_add(&node->peers, address, peer, node->now_ms, node->options.period_ms, &target);
+    int error = dialer_try(node, peer, address);
 
-    if (error >= 0)
-        target->is_hearsay = false;
     if (error >= 0 && peer != NO_PEER)
         node->peers.items[peer]->sought = SOUGHT_MAX;
-    if (error >= 0 && target->due_ms > soon && !target_is_spent(target)) {
-        targets_stir(&node->peers);
-        target->interval_ms = node->options.period_ms;
-        target->due_ms = soon;
-    }
     return error;
-}
-
-int addresses_try_unknown(struct gossip_node *node, const struct gossip_address *address, bool now)
-{
-    int error = addresses_try(node, NO_PEER, address);
-    struct target *target;
-
-    if (error < 0)
-        return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
-    target = targets_find(&node->peers, address);
-    target_allow_one(&node->peers, target, node->now_ms + node->options.period_ms);
-    if (now && (target->sent == 0 ||
-                node->now_ms - target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms >=
-                    node->options.period_ms))
-        target->due_ms = node->now_ms;
-    return GOSSIP_OK;
 }
 
 /* The zone of a link-local address names an interface of the teller's machine. The address helps
@@ -177,7 +153,7 @@ static int try_once(struct gossip_node *node, uint32_t peer, const struct gossip
         return GOSSIP_OK;
     error = addresses_try(node, peer, address);
     if (error >= 0 && node->pace.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS)
-        target_allow_one(&node->peers, targets_find(&node->peers, address), node->now_ms);
+        dialer_allow_one(&node->peers, targets_find(&node->peers, address), node->now_ms);
     return error;
 }
 
@@ -205,7 +181,7 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
     /* Somebody else at this address uses our key. Our hello finds out: a process there proves its
      * key, or the address is our own. */
     if (memcmp(entry, node->identity->node, GOSSIP_ID_SIZE) == 0) {
-        *ret_error = addresses_try_unknown(node, &address, true);
+        *ret_error = dialer_try_unknown(node, &address, true);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (peer != NO_PEER)
@@ -246,7 +222,6 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
         const uint8_t *entry = addresses.entries.data + i;
         uint32_t peer = peers_find_node(&node->peers, entry);
         struct gossip_address address;
-        struct target *target;
 
         address_read(entry + GOSSIP_ID_SIZE, &address);
         if (address.port == 0)
@@ -258,13 +233,11 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
         /* A link-local address is useless at second hand, and a known one keeps its pace. */
         if (address_may_have_zone(&address) || targets_find(&node->peers, &address) != NULL)
             continue;
-        *ret_error = targets_add(&node->peers, &address, peer, node->now_ms,
-                                 node->options.period_ms, &target);
+        *ret_error = dialer_add(node, &address, peer, TARGET_HEARSAY);
         if (*ret_error == GOSSIP_ERR_LIMIT)
             return no_room(GOSSIP_OK, ret_error);
         if (*ret_error < 0)
             return GOSSIP_DATAGRAM_NO_ROOM;
-        target->is_hearsay = true;
         node->peers.items[peer]->sought = SOUGHT_MAX;
         verdict = GOSSIP_DATAGRAM_ACCEPTED;
     }
@@ -423,4 +396,17 @@ int addresses_ask(struct gossip_node *node)
     return error < 0 || guesser == NO_PEER || guesser == asked
                ? error
                : node_send(node, guesser, MESSAGE_ADDRESSES, message, size);
+}
+
+int addresses_time(struct gossip_node *node)
+{
+    if (node->pace.addresses_ms > node->now_ms)
+        return GOSSIP_OK;
+    pace_note_seeking(node);
+    return addresses_ask(node);
+}
+
+uint64_t addresses_deadline(const struct gossip_node *node)
+{
+    return node->pace.addresses_ms;
 }

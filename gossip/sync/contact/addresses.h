@@ -18,10 +18,6 @@ int addresses_tell_where(struct gossip_node *node, uint32_t number,
 /* Something has come from address. Sends our hello there soon, at most one a period. */
 int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_address *address);
 
-/* Something has come from an address, and we do not know which peer is there. Sends a hello there
- * now or within a period, at most one a period. NOMEM. */
-int addresses_try_unknown(struct gossip_node *node, const struct gossip_address *address, bool now);
-
 /* Asks one alive peer about nodes whose address we do not know, and about silent ones. A silent
  * node may have moved, and other nodes may hear it. */
 int addresses_ask(struct gossip_node *node);
@@ -39,5 +35,8 @@ int addresses_advertise(struct gossip_node *node, struct peer *peer);
 
 /* Tells asker where we hear peer. NOMEM. */
 int addresses_vouch(struct gossip_node *node, uint32_t asker, const struct peer *peer);
+
+int addresses_time(struct gossip_node *node);
+uint64_t addresses_deadline(const struct gossip_node *node);
 
 #endif

@@ -423,3 +423,20 @@ enum gossip_verdict authentication_receive(struct gossip_node *node, uint32_t pe
     } while (message.offset < message.size);
     return verdict;
 }
+
+int authentication_send_greeting(struct gossip_node *node, const struct keyring_entry *entry,
+                                 struct wire_hello *message, const uint8_t *receiver,
+                                 const struct gossip_address *address)
+{
+    uint8_t data[GOSSIP_HELLO_SIZE];
+    size_t size;
+
+    message->boot_count = node->boot.count;
+    message->boot_id = node->boot.id;
+    authentication_show(node, entry, message);
+    size = greeting_write(node->crypto, node->identity,
+                          receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
+                          data);
+    greeting_set_tag(node->crypto, entry->secret, data, size);
+    return batch_send(&node->batch, address, data, size);
+}

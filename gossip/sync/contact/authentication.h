@@ -71,4 +71,9 @@ enum gossip_verdict authentication_answer(struct gossip_node *node, uint32_t pee
 enum gossip_verdict authentication_receive(struct gossip_node *node, uint32_t peer,
                                            struct reader message, int *ret_error);
 
+/* Sends a hello or welcome with the secret of entry. message has what is special to its kind. */
+int authentication_send_greeting(struct gossip_node *node, const struct keyring_entry *entry,
+                                 struct wire_hello *message, const uint8_t *receiver,
+                                 const struct gossip_address *address);
+
 #endif

@@ -4,7 +4,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/sync/contact/authentication.h"
-#include "gossip/sync/contact/greet.h"
+#include "gossip/sync/contact/dialer.h"
 
 enum {
     /* A peer counts as on our network until two of its beacons in a row have not come. */
@@ -91,6 +91,6 @@ int beacons_receive(struct gossip_node *node, const struct gossip_datagram *data
         !bucket_take_one(&node->beacons.answers, &rate, now_ms))
         return 0;
     node->beacons.nonces[node->beacons.count++ % BEACONS_KEPT] = nonce;
-    error = greet_once(node, &beacon.address, entry);
+    error = dialer_once(node, &beacon.address, entry);
     return error < 0 ? error : 1;
 }

@@ -4,6 +4,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/sync/contact/addresses.h"
 #include "gossip/state/state.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/contact/greet.h"
 
 enum {
@@ -81,9 +82,9 @@ int clone_hello(struct gossip_node *node, const struct gossip_address *address,
     meet(node, hello->boot_id);
     node->clone.hellos++;
     if (!may_answer(node))
-        return addresses_try_unknown(node, address, true);
+        return dialer_try_unknown(node, address, true);
     error = greet_answer_clone(node, address, hello, node->clone.claim);
-    return error < 0 ? error : addresses_try_unknown(node, address, false);
+    return error < 0 ? error : dialer_try_unknown(node, address, false);
 }
 
 /* Whether the clone goes on and this node stops. */

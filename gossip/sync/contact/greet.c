@@ -11,16 +11,18 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
-#include "gossip/members/former.h"
 #include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/standing.h"
 #include "gossip/members/symptoms.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/contact/addresses.h"
 #include "gossip/sync/contact/authentication.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/fetch/records_first.h"
 #include "gossip/sync/send/flow.h"
@@ -28,24 +30,11 @@
 #include "gossip/sync/send/uplink.h"
 
 enum {
-    /* How long we wait for a late welcome from an address that we only heard of. */
-    WELCOME_PERIODS = 10,
     CHALLENGED_PERIODS = 30,
     TOKEN_FRESH_MS = GOSSIP_TOKEN_SLOT_MS,
     SECOND_MS = 1000,
     ADVERTISE_TIMES = 4, /* In case messages are lost. */
-    /* An own event causes hellos to so many addresses, of those whose next one is further away than
-     * so many periods. */
-    WOKEN_MAX = 3,
-    WAKE_PERIODS = 2,
-    /* A call has several rounds, because a hello may be lost. */
-    CALLS = 3,
-    CALL_PAUSE_MS = 250,
-    CALLED_MAX = 128, /* In one round; three rounds reach the largest tested cluster. */
-    CALL_PATIENCE_MAX_MS = 2000,
-    /* What a node sends for two meetings: its own, and one that a peer begins. */
-    MEETING_BYTES = 6000,
-    CROWD = 10, /* A node that meets more peers in a second is in a crowd. */
+    CROWD = 10,          /* A node that meets more peers in a second is in a crowd. */
 };
 
 static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
@@ -53,37 +42,6 @@ static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
 static const struct rate of_hellos = {GOSSIP_HELLOS_PER_SECOND, SECOND_MS, GOSSIP_HELLOS_MAX};
 static const struct rate of_greeted = {1, SECOND_MS, GREETED_MAX};
 static const struct rate of_meetings = {CROWD, SECOND_MS, CROWD};
-static const struct rate of_wakes = {1, 30 * SECOND_MS, 4};
-
-/* Sends a hello or welcome with the secret of entry. message has what is special to its kind. */
-static int send_greeting(struct gossip_node *node, const struct keyring_entry *entry,
-                         struct wire_hello *message, const uint8_t *receiver,
-                         const struct gossip_address *address)
-{
-    uint8_t data[GOSSIP_HELLO_SIZE];
-    size_t size;
-
-    message->boot_count = node->boot.count;
-    message->boot_id = node->boot.id;
-    authentication_show(node, entry, message);
-    size = greeting_write(node->crypto, node->identity,
-                          receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
-                          data);
-    greeting_set_tag(node->crypto, entry->secret, data, size);
-    return batch_send(&node->batch, address, data, size);
-}
-
-static int send_hello(struct gossip_node *node, struct target *target,
-                      const struct keyring_entry *entry)
-{
-    struct sent_hello *hello = &target->hellos[target->sent++ % HELLOS_KEPT];
-
-    random_bytes(&node->random, hello->nonce, sizeof(hello->nonce));
-    hello->waiting = true;
-    hello->sent_ms = node->now_ms;
-    return send_greeting(node, entry, &(struct wire_hello){.nonce = hello->nonce}, NULL,
-                         &target->address);
-}
 
 static int send_welcome_to(struct gossip_node *node, const struct keyring_entry *entry,
                            const uint8_t *receiver, uint64_t counter,
@@ -100,7 +58,7 @@ static int send_welcome_to(struct gossip_node *node, const struct keyring_entry 
     random_bytes(&node->random, nonce, sizeof(nonce));
     token_make(node->crypto, node->greeter.token_key, address, receiver, hello->boot_id,
                node->now_ms / GOSSIP_TOKEN_SLOT_MS, token);
-    return send_greeting(node, entry, &message, receiver, address);
+    return authentication_send_greeting(node, entry, &message, receiver, address);
 }
 
 static int send_welcome(struct gossip_node *node, const struct keyring_entry *entry,
@@ -137,17 +95,6 @@ static int save_address(struct gossip_node *node, struct peer *peer)
     memcpy(record.as.peer.key, peer->certificate.key, GOSSIP_KEY_SIZE);
     record.as.peer.address = peer->address;
     return batch_save(&node->batch, &record);
-}
-
-/* A peer has moved. We no longer try its old address for ever. */
-static void forget_address(struct gossip_node *node, const struct gossip_address *address)
-{
-    struct target *target = targets_find(&node->peers, address);
-
-    if (target != NULL && !target->configured) {
-        target->kept = false;
-        target->tries = 0;
-    }
 }
 
 /*
@@ -198,7 +145,6 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     const struct gossip_address before = peer->address;
     bool is_double = peer->state == GOSSIP_PEER_ALIVE && peer->has_boot &&
                      peer->boot_id != boot_id && !address_equal(&before, address);
-    struct target *target;
     bool is_new = peer->state != GOSSIP_PEER_ALIVE || !peer->has_boot || peer->boot_id != boot_id ||
                   !address_equal(&peer->address, address);
     bool is_found = false;
@@ -216,9 +162,9 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         peer_forget_holdings(peer);
     /* The path to a peer includes our own line, and the peer's may be as slow. */
     if (!peer->has_boot)
-        peer->rtt_ms = most(peer->rtt_ms, 2 * uplink_trip_ms(node));
+        peer_assume_rtt(peer, most(peer->rtt_ms, 2 * uplink_trip_ms(node)));
     if (is_new)
-        peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS); /* It may be on another path now. */
+        peer_forget_nearness(peer);
     if (!peer->has_boot || peer->boot_id != boot_id) {
         const struct lack lack = peer->holdings.theirs;
 
@@ -229,7 +175,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         pace_note_start_of_peer(node);
     }
     if (!address_equal(&peer->address, address)) {
-        forget_address(node, &peer->address);
+        dialer_note_moved(node, &peer->address);
         path_forget(&peer->path);
     }
     peer->address = *address;
@@ -244,20 +190,9 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         peer_note_alive(&node->peers, peer);
     }
     peer_stir(&node->peers, peer);
-    targets_stir(&node->peers);
-    targets_make_room(&node->peers);
-    error = targets_add(&node->peers, address, number, node->now_ms + node->options.period_ms,
-                        node->options.period_ms, &target);
-    if (error == GOSSIP_OK) {
-        is_found = target->sent > 0 && !target->configured;
-        target->urgent = false;
-        target->kept = true;
-        target->is_hearsay = false;
-    } else if (error != GOSSIP_ERR_LIMIT) {
+    error = dialer_note_proven(node, peer, &is_found);
+    if (error < 0 || !is_new)
         return error;
-    }
-    if (!is_new)
-        return GOSSIP_OK;
     node_hearing_changed(node);
     reports_soon_of_all(node);
     peer->in_step = peer->is_following = false;
@@ -351,7 +286,7 @@ static int greet_back(struct gossip_node *node, uint32_t number,
     if (error < 0)
         return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
     *ret_target = targets_find(&node->peers, address);
-    target_allow_one(&node->peers, *ret_target, node->now_ms + node->options.period_ms);
+    dialer_allow_one(&node->peers, *ret_target, node->now_ms + node->options.period_ms);
     return GOSSIP_OK;
 }
 
@@ -363,10 +298,8 @@ int greet_unproven(struct gossip_node *node, uint32_t number, const struct gossi
     if (node->peers.items[number]->end != NULL)
         return GOSSIP_OK;
     error = greet_back(node, number, address, &target);
-    if (target != NULL && !target->urgent) {
-        target->urgent = true;
-        target->interval_ms = node->options.period_ms;
-    }
+    if (target != NULL)
+        dialer_urge(node, target);
     return error;
 }
 
@@ -381,7 +314,7 @@ static int answer_hello(struct gossip_node *node, uint32_t number,
     int error = greet_back(node, number, address, &target);
 
     if (target != NULL && is_new)
-        target->due_ms = node->now_ms + peer_patience(node->peers.items[number]);
+        dialer_put_off(target, node->now_ms + peer_patience(node->peers.items[number]));
     return error;
 }
 
@@ -421,8 +354,8 @@ int greet_answer_clone(struct gossip_node *node, const struct gossip_address *ad
 int greet_challenge(struct gossip_node *node, const struct keyring_entry *entry,
                     const struct challenge *challenge)
 {
-    return send_greeting(node, entry, &(struct wire_hello){.nonce = challenge->nonce}, NULL,
-                         &challenge->address);
+    return authentication_send_greeting(
+        node, entry, &(struct wire_hello){.nonce = challenge->nonce}, NULL, &challenge->address);
 }
 
 /* Late boxes are common after a restart, so only a hello begins the challenges. But hellos are rare
@@ -483,11 +416,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
          * that address as rarely as possible. */
         if (hello_by_nonce(node, greeting->message.nonce, &target) != NULL &&
             address_equal(&target->address, &datagram->address)) {
-            target->is_self = true;
-            target->urgent = false;
-            target->interval_ms = GOSSIP_HELLO_MAX_MS;
-            target->due_ms = node->now_ms + GOSSIP_HELLO_MAX_MS;
-            node->peers.target_due_ms = least(node->peers.target_due_ms, target->due_ms);
+            dialer_note_self(node, target);
         } else if (greeting->message.boot_id != node->boot.id &&
                    greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_HELLO, greeting,
                                    certificate.key, NULL)) {
@@ -506,7 +435,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
     /* We lack the key that has certified the sender. Only our own hello gets us an update. */
     if (verdict == GOSSIP_DATAGRAM_NO_ROOM && *ret_error >= 0 && !node->space.is_read_only &&
         node->keyring.missed_generation > keyring_generation(&node->keyring))
-        *ret_error = addresses_try_unknown(node, &datagram->address, true);
+        *ret_error = dialer_try_unknown(node, &datagram->address, true);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     if (peer_make_rings(node->peers.items[peer]) < 0)
@@ -595,13 +524,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
         hello->sent_ms < peer->presence.goodbye_ms)
         return GOSSIP_DATAGRAM_REPLAYED;
     hello->waiting = false;
-    target->is_self = false;
-    target->is_foreign = false;
-    target->urgent = false;
-    target->tries = 0;
-    target->interval_ms = node->options.period_ms;
-    target->peer = number;
-    targets_stir(&node->peers);
+    dialer_note_welcome(node, target, number);
     if (note_greeting(node, peer, DATAGRAM_WELCOME, greeting) < 0)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     symptoms_note_process(node, peer, greeting->message.boot_id, &datagram->address,
@@ -617,15 +540,6 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     /* We send the peer's token back at once, so that the peer knows our address too. */
     peer_want_exchange(&node->peers, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
-}
-
-/* A node of another cluster says hello. If address is one to join, gossip_join() shows that. */
-static void note_foreign(struct gossip_node *node, const struct gossip_address *address)
-{
-    struct target *target = targets_find(&node->peers, address);
-
-    if (target != NULL)
-        target->is_foreign = true;
 }
 
 /* A node has refused the secret of our hello, and tells a newer one. We try again at once. */
@@ -646,8 +560,7 @@ static enum gossip_verdict receive_update(struct gossip_node *node,
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     hello->waiting = false;
-    target->is_foreign = false;
-    *ret_error = send_hello(node, target, entry);
+    *ret_error = dialer_retry(node, target, entry);
     return verdict;
 }
 
@@ -663,7 +576,7 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
     verdict = authentication_open(node, kind, datagram, &greeting, &entry);
     symptoms_note_caller(node, &datagram->address, verdict == GOSSIP_DATAGRAM_FOREIGN);
     if (verdict == GOSSIP_DATAGRAM_FOREIGN)
-        note_foreign(node, &datagram->address);
+        dialer_note_foreign(node, &datagram->address);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     if (kind == DATAGRAM_WELCOME)
@@ -671,257 +584,14 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
     return receive_hello(node, datagram, &greeting, entry, ret_error);
 }
 
-/* The member at a target that nobody has configured, if it is absent; else NULL. */
-static const struct peer *absent_at(const struct gossip_node *node, const struct target *target)
-{
-    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
-
-    return peer != NULL && !target->configured && target->kept && absence_is_over_limit(node, peer)
-               ? peer
-               : NULL;
-}
-
-static int hello_due(struct gossip_node *node, struct target *target)
-{
-    uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
-    bool is_only_named = !target->configured && !target->kept && !target->urgent;
-    bool is_spared = liveness_spares_hello(node, target) ||
-                     (is_only_named && target->once == NULL &&
-                      !uplink_take_routine(node, ROUTINE_HELLOS, GOSSIP_HELLO_SIZE));
-    const struct keyring_entry *entry =
-        target->once != NULL ? target->once : authentication_choose(node, target->tries);
-    int error = is_spared ? GOSSIP_OK : send_hello(node, target, entry);
-
-    if (error < 0)
-        return error;
-    target->once = NULL;
-    target->tries += !is_spared;
-    target->due_ms =
-        node->now_ms + pace_jitter(node, most(target->interval_ms, 4 * uplink_trip_ms(node)));
-    target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
-    /* Absent members take turns, so many of them cost as much as one. */
-    if (absent_at(node, target) != NULL) {
-        target->due_ms = most(node->now_ms, node->peers.absent_due_ms) + pace_jitter(node, limit);
-        node->peers.absent_due_ms = target->due_ms;
-    }
-    if (target_is_spent(target))
-        target->due_ms = node->now_ms + node_periods(node, WELCOME_PERIODS);
-    return GOSSIP_OK;
-}
-
-static uint64_t find_target_due(const struct gossip_node *node)
-{
-    uint64_t due = UINT64_MAX;
-
-    for (size_t i = 0; i < node->peers.target_count; i++) {
-        const struct target *target = &node->peers.targets[i];
-
-        if (target->due_ms < due && !target_rests(&node->peers, target))
-            due = target->due_ms;
-    }
-    return due;
-}
-
-/* Whether to stop calling a member that has expired. It calls the members that do not expire, so
- * we need not if we hear one of those. Otherwise we may be the one that is cut off. */
-static bool is_given_up(const struct gossip_node *node, const struct target *target)
-{
-    const struct peer *absent = absent_at(node, target);
-
-    if (absent == NULL || target->urgent || target->once != NULL || target->tries == 0 ||
-        rights_expiry_ms(absent->certificate.rights) == 0)
-        return false;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
-
-        if (peer->state == GOSSIP_PEER_ALIVE && rights_expiry_ms(peer->certificate.rights) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* A meeting takes a slow line a second, and a newcomer learns of thirty members at once. So hellos
- * to addresses that others have named take turns there. Puts the hello off if it must wait. */
-static bool may_greet(struct gossip_node *node, struct target *target)
-{
-    struct greeter *greeter = &node->greeter;
-
-    if (target->configured || target->urgent || target->once != NULL)
-        return true;
-    if (greeter->turn_ms > node->now_ms) {
-        target->due_ms = greeter->turn_ms;
-        return false;
-    }
-    greeter->turn_ms =
-        node->now_ms +
-        uplink_slow_ms(node, target->tries == 0 ? MEETING_BYTES : 2 * GOSSIP_HELLO_SIZE);
-    return true;
-}
-
-static int greet_targets(struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.target_count;) {
-        struct target *target = &node->peers.targets[i];
-        int error;
-
-        if (target_rests(&node->peers, target) || target->due_ms > node->now_ms) {
-            i++;
-            continue;
-        }
-        if (target_is_spent(target) || is_given_up(node, target)) {
-            targets_remove(&node->peers, target);
-            continue;
-        }
-        error = may_greet(node, target) ? hello_due(node, target) : GOSSIP_OK;
-        if (error < 0)
-            return error;
-        i++;
-    }
-    node->peers.target_due_ms = find_target_due(node);
-    return GOSSIP_OK;
-}
-
-static bool is_worth_waking(const struct gossip_node *node, const struct target *target)
-{
-    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
-
-    return (target->configured || target->kept) && !target->is_self &&
-           !target_rests(&node->peers, target) &&
-           target->due_ms > node->now_ms + node_periods(node, WAKE_PERIODS) &&
-           (peer == NULL || (peer->end == NULL && !presence_is_indirect(node, peer) &&
-                             absent_at(node, target) == NULL));
-}
-
-static bool hears_nobody(const struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        if (node->peers.items[node->peers.met[i]]->state == GOSSIP_PEER_ALIVE)
-            return false;
-    }
-    return true;
-}
-
-/* A node that is cut off sends nothing else, so its writes may cause hellos more often. */
-static bool may_wake(struct gossip_node *node)
-{
-    if (bucket_take_one(&node->greeter.wakes, &of_wakes, node->now_ms))
-        return true;
-    node->greeter.wake_ms = node->now_ms + node_periods(node, WAKE_PERIODS);
-    return hears_nobody(node);
-}
-
-void greet_wake(struct gossip_node *node)
-{
-    struct peers *peers = &node->peers;
-    size_t woken = 0;
-
-    if (node->greeter.wake_ms > node->now_ms)
-        return;
-    node->greeter.wake_ms = node->now_ms + node->options.period_ms;
-    for (size_t i = 0; i < peers->target_count && woken < WOKEN_MAX; i++) {
-        size_t place = (peers->next_woken + i) % peers->target_count;
-
-        if (!is_worth_waking(node, &peers->targets[place]))
-            continue;
-        if (woken++ == 0 && !may_wake(node))
-            return;
-        peers->targets[place].due_ms = node->now_ms;
-        targets_stir(peers);
-    }
-    peers->next_woken += woken;
-}
-
-int greet_once(struct gossip_node *node, const struct gossip_address *address,
-               const struct keyring_entry *entry)
-{
-    struct target *target;
-    int error =
-        targets_add(&node->peers, address, NO_PEER, node->now_ms, node->options.period_ms, &target);
-
-    if (error < 0)
-        return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
-    target_allow_one(&node->peers, target, node->now_ms);
-    target->once = entry;
-    target->due_ms = node->now_ms;
-    return GOSSIP_OK;
-}
-
-uint64_t greet_call(struct gossip_node *node)
-{
-    uint64_t patience_ms = 0;
-
-    for (size_t i = 0; i < node->peers.current_count; i++) {
-        const struct peer *peer = node->peers.items[node->peers.current[i]];
-
-        if (peer->state == GOSSIP_PEER_ALIVE || former_is_member(node, peer))
-            continue;
-        patience_ms = most(patience_ms, peer_patience(peer));
-        node->greeter.calls = CALLS;
-    }
-    return (uint64_t)CALLS * CALL_PAUSE_MS + least(patience_ms, CALL_PATIENCE_MAX_MS);
-}
-
-/* These hellos leave the pace of the usual ones alone. They go to no address that is only hearsay.
- */
-static int call_targets(struct gossip_node *node)
-{
-    struct peers *peers = &node->peers;
-    size_t called = 0;
-    int error = GOSSIP_OK;
-
-    node->greeter.calls--;
-    node->greeter.call_ms = node->now_ms + CALL_PAUSE_MS;
-    for (size_t i = 0; i < peers->target_count && called < CALLED_MAX && error >= 0; i++) {
-        struct target *target = &peers->targets[node->greeter.next_called++ % peers->target_count];
-
-        if (!(target->configured || target->kept) || target->is_self ||
-            target_rests(peers, target) ||
-            (target->peer != NO_PEER && former_is_member(node, peers->items[target->peer])))
-            continue;
-        called++;
-        error =
-            send_hello(node, target, authentication_choose(node, CALLS - 1 - node->greeter.calls));
-    }
-    return error;
-}
-
 void greet_start(struct gossip_node *node)
 {
     random_bytes(&node->random, node->greeter.token_key, sizeof(node->greeter.token_key));
 }
 
-int greet_time(struct gossip_node *node)
-{
-    if (node->peers.target_due_ms <= node->now_ms) {
-        int error = greet_targets(node);
-
-        if (error < 0)
-            return error;
-    }
-    if (node->greeter.calls > 0 && node->greeter.call_ms <= node->now_ms) {
-        int error = call_targets(node);
-
-        if (error < 0)
-            return error;
-    }
-    if (node->pace.addresses_ms <= node->now_ms) {
-        pace_note_seeking(node);
-        return addresses_ask(node);
-    }
-    return GOSSIP_OK;
-}
-
-uint64_t greet_deadline(const struct gossip_node *node)
-{
-    uint64_t due_ms = least(node->pace.addresses_ms, node->peers.target_due_ms);
-
-    return node->greeter.calls > 0 ? least(due_ms, node->greeter.call_ms) : due_ms;
-}
-
 void greet_check(const struct gossip_node *node, const struct sample *sample)
 {
+    (void)node;
     if (sample->peer != NULL && sample->peer->state == GOSSIP_PEER_ALIVE)
         assert(sample->peer->has_boot && sample->peer->address.port != 0);
-    if (sample->is_whole && node->standing.end == NULL)
-        assert(node->peers.target_due_ms <= most(find_target_due(node), node->now_ms));
 }

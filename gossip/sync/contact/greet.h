@@ -36,19 +36,6 @@ void greet_advertise(struct gossip_node *node);
 
 void greet_start(struct gossip_node *node);
 
-int greet_time(struct gossip_node *node);
-uint64_t greet_deadline(const struct gossip_node *node);
 void greet_check(const struct gossip_node *node, const struct sample *sample);
-
-/* This node has written an event. A few addresses whose hellos have slowed down get one at once. */
-void greet_wake(struct gossip_node *node);
-
-/* A member may be at address. Sends one hello there now, with the secret of entry. NOMEM. */
-int greet_once(struct gossip_node *node, const struct gossip_address *address,
-               const struct keyring_entry *entry);
-
-/* Somebody waits for all members. Those that do not answer get a few hellos now, beside their usual
- * ones. Returns how long their answers may take. */
-uint64_t greet_call(struct gossip_node *node);
 
 #endif

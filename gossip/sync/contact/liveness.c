@@ -5,8 +5,11 @@
 #include "gossip/members/presence.h"
 #include "gossip/members/report_rounds.h"
 #include "gossip/state/abilities.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/rtt.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/send/flow.h"
 #include "gossip/sync/send/neighbours.h"
 #include "gossip/sync/send/relay.h"
@@ -31,10 +34,6 @@ enum {
     UNPROVEN_MS = 240000, /* See may_have_nat(). */
     VAIN_TESTS_MAX = 8,
     TESTS_APART_PERIODS = 3,
-    /* A member that we have lost but others hear gets this many hellos at the usual pace. After
-     * that, all such members share about one hello every TURN_MS. */
-    EAGER_HELLOS = 7,
-    TURN_MS = 20000,
     /* A goodbye may overtake the last events of its sender. It takes effect after a round trip and
      * this time, but no later than the maximum. */
     GOODBYE_DELAY_MS = 100,
@@ -93,7 +92,7 @@ static void forget_delays(struct gossip_node *node, struct peer *peer)
     if (node->options.probe_ms == 0 || peer->presence.unanswered > 0)
         return; /* After a miss, the answer may be to an earlier question. */
     if (SOONER * rtt_ms < peer->rtt_ms)
-        peer->rtt_ms = 2 * rtt_ms;
+        peer_assume_rtt(peer, 2 * rtt_ms);
     /* While a crowd meets, more exchanges would only add to the delays. */
     if (node->now_ms >= node->greeter.crowded_ms + node->options.period_ms)
         measure_another(node, rtt_ms);
@@ -218,24 +217,6 @@ void liveness_note_met(struct gossip_node *node, struct peer *peer)
         peer_forget_unanswered(peer);
 }
 
-bool liveness_spares_hello(const struct gossip_node *node, const struct target *target)
-{
-    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
-    uint64_t sent_ms = target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms;
-    uint64_t others = 0;
-
-    if (!target->kept || target->configured || target->urgent || target->once != NULL)
-        return false; /* We save only on the endless hellos to a lost member's last address. */
-    if (peer == NULL || !presence_is_indirect(node, peer))
-        return false;
-    for (size_t i = 0; i < node->peers.count; i++)
-        others += i != peer->number && presence_is_indirect(node, node->peers.items[i]);
-    /* If we have reached one such member since our last hello here, the network may have healed.
-     * Then this hello is sent too. */
-    return target->tries >= EAGER_HELLOS && sent_ms > node->peers.hearing.found_ms &&
-           node->now_ms < sent_ms + others * TURN_MS;
-}
-
 /* Whether peer answers, but left more than a quarter of our exchanges without an answer. Then some
  * more missed answers tell little, about this peer and about others. */
 static bool is_hard_to_hear(const struct peer *peer)
@@ -268,7 +249,6 @@ static void look_around(struct gossip_node *node, const struct peer *lost)
 static int fall_silent(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
-    struct target *target;
     int error;
 
     peer_note_lost(peer, GOSSIP_PEER_SILENT);
@@ -283,19 +263,9 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     flow_reset(node, peer);
     path_doubt(&peer->path);
     pace_seek_addresses(node, 1); /* Other nodes may know where the peer is now. */
-    targets_make_room(&node->peers);
-    error = targets_add(&node->peers, &peer->address, number, node->now_ms, node->options.period_ms,
-                        &target);
-    if (error == GOSSIP_OK) {
-        target->kept = true;
-        target->tries = 0;
-        /* We do not send a hello at once: the peer has just left several questions without an
-         * answer. */
-        target->due_ms = node->now_ms + node->options.period_ms;
-        target->interval_ms = node_periods(node, 2);
-    } else if (error != GOSSIP_ERR_LIMIT) {
+    error = dialer_note_silent(node, peer);
+    if (error < 0)
         return error;
-    }
     if (presence_has_ended(peer))
         return suspicion_note_goodbye(node, peer);
     suspicion_confirm(node, peer);

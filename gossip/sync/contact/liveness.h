@@ -33,9 +33,6 @@ void liveness_note_box(struct gossip_node *node, struct peer *peer);
 int liveness_time(struct gossip_node *node);
 uint64_t liveness_deadline(const struct gossip_node *node);
 
-/* Whether to leave out a hello that is due, because other nodes hear the member there. */
-bool liveness_spares_hello(const struct gossip_node *node, const struct target *target);
-
 /* Call this when teller says that a peer cannot reach us. seeker may be NO_PEER. */
 void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker);
 

@@ -7,6 +7,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/contact/addresses.h"
 #include "gossip/sync/contact/liveness.h"

@@ -15,6 +15,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/pruned_branch.h"
 #include "gossip/sync/send/pages.h"
 #include "gossip/values/key_index.h"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/uplink.h"
 

@@ -9,6 +9,7 @@
 #include "gossip/history/witness.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/receive.h"
 #include "gossip/sync/send/serve.h"
 

@@ -13,6 +13,7 @@
 #include "gossip/members/lacks.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/claims.h"
 #include "gossip/sync/fetch/records_first.h"
 #include "gossip/sync/send/flow.h"

@@ -13,6 +13,7 @@
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/progress/receipts.h"
 #include "gossip/sync/send/neighbours.h"
 

@@ -6,6 +6,8 @@
 
 #include "gossip/base/least.h"
 #include "gossip/base/bytes.h"
+#include "gossip/state/rtt.h"
+#include "gossip/state/targets.h"
 #include "gossip/sync/contact/clone.h"
 #include "gossip/format/fingerprint.h"
 #include "gossip/state/museum.h"

@@ -8,6 +8,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 
 /* A round of questions lasts this many timeouts. That allows for a few lost datagrams. In a longer
  * round, our lost events could move to a member that has answered already. */

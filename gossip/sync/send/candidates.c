@@ -3,6 +3,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/abilities.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/light.h"

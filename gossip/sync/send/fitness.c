@@ -7,6 +7,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/uplink.h"
 
 enum {

@@ -11,6 +11,7 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/serve.h"
 #include "gossip/sync/send/slots.h"

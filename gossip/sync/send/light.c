@@ -6,6 +6,7 @@
 #include "gossip/base/least.h"
 #include "gossip/clocks/uncovered.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/uplink.h"
 
 enum {

@@ -8,6 +8,7 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/relay.h"
 #include "gossip/sync/send/uplink.h"
 

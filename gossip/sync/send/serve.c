@@ -15,6 +15,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/flow.h"
 #include "gossip/sync/send/forward.h"

@@ -4,6 +4,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/flow.h"
 #include "gossip/sync/send/uplink.h"

@@ -8,6 +8,7 @@
 #include "gossip/members/lacks.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/abilities.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/state/state.h"

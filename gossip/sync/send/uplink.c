@@ -4,6 +4,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/rtt.h"
 #include "gossip/sync/send/flow.h"
 
 enum {

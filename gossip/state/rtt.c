@@ -1,0 +1,42 @@
+#include "gossip/state/rtt.h"
+
+#include "gossip/base/least.h"
+
+void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
+{
+    peer->rtt_ms = rtt_ms > peer->rtt_ms ? rtt_ms : (3 * peer->rtt_ms + rtt_ms) / 4;
+    peer->near_ms = rtt_ms < peer->near_ms ? rtt_ms : (15 * peer->near_ms + rtt_ms + 15) / 16;
+}
+
+void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms)
+{
+    uint64_t rtt_ms = now_ms - sent_ms;
+
+    if (peer->leap_ms != 0 && sent_ms >= peer->leap_ms) {
+        if (rtt_ms <= 2 * peer->usual_ms + RTT_FAR_MS)
+            peer->rtt_ms = peer->usual_ms;
+        peer->leap_ms = 0;
+    } else if (peer->leap_ms == 0 && rtt_ms > peer_patience(peer)) {
+        peer->usual_ms = peer->rtt_ms;
+        peer->leap_ms = now_ms;
+        peer_want_exchange(peers, peer);
+    }
+    peer_note_rtt(peer, rtt_ms);
+}
+
+uint64_t peer_patience(const struct peer *peer)
+{
+    uint64_t patience = 2 * peer->rtt_ms + 200;
+
+    return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
+}
+
+void peer_assume_rtt(struct peer *peer, uint64_t rtt_ms)
+{
+    peer->rtt_ms = rtt_ms;
+}
+
+void peer_forget_nearness(struct peer *peer)
+{
+    peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS);
+}
