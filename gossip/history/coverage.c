@@ -65,3 +65,11 @@ void coverage_note(struct gossip_node *node, struct peer *peer,
             node->authors.items[i]->refused = 0;
     }
 }
+
+void coverage_note_refusal(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    uint32_t peer = peers_find_key(&node->peers, key);
+
+    if (peer != NO_PEER)
+        node->peers.items[peer]->has_overstepped = true;
+}

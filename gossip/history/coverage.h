@@ -27,4 +27,7 @@ bool coverage_may_write(const struct gossip_node *node, const char *key);
 void coverage_note(struct gossip_node *node, struct peer *peer,
                    const struct certificate *certificate);
 
+/* We have refused an event of this key that no certificate covers. */
+void coverage_note_refusal(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 #endif

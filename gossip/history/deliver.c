@@ -310,10 +310,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
             break;
         }
         if (!coverage_by_any(node, author->stored.key, &frame)) {
-            uint32_t peer = peers_find_key(&node->peers, author->stored.key);
-
-            if (peer != NO_PEER)
-                node->peers.items[peer]->has_overstepped = true;
+            coverage_note_refusal(node, author->stored.key);
             error = refuse(node, author);
             return error < 0 ? error : delivered;
         }

@@ -42,7 +42,7 @@ void issued_look_again(struct gossip_node *node)
     node->reissue.seeks = true;
     node->reissue.learn_ms = 0;
     for (size_t i = 0; i < node->peers.count; i++)
-        node->peers.items[i]->shown = SHOWN_NOTHING;
+        peer_note_shown(node->peers.items[i], SHOWN_NOTHING);
 }
 
 static int compare_hashes(const void *a, const void *b)

@@ -243,3 +243,11 @@ void standing_check(const struct gossip_node *node, const struct sample *sample)
         out += node->peers.items[i]->end != NULL;
     assert(out == node->peers.out_count || !sample->is_whole);
 }
+
+bool standing_take_untold(struct peer *peer)
+{
+    bool is_untold = peer->is_untold;
+
+    peer->is_untold = false;
+    return is_untold;
+}

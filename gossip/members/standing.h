@@ -38,4 +38,7 @@ int standing_note_right(struct gossip_node *node, struct peer *peer,
 
 void standing_check(const struct gossip_node *node, const struct sample *sample);
 
+/* Whether peer has yet to be told of its eviction. The caller tells it. */
+bool standing_take_untold(struct peer *peer);
+
 #endif

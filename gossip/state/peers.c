@@ -31,6 +31,47 @@ void peer_end_exchange(struct peer *peer)
     peer->exchange = peer_wants_exchange(peer) ? EXCHANGE_WANTED : EXCHANGE_NONE;
 }
 
+void peer_plan_check(struct peers *peers, struct peer *peer, uint64_t due_ms)
+{
+    peer->check_ms = due_ms;
+    peer_stir(peers, peer);
+}
+
+void peer_plan_light_check(struct peers *peers, struct peer *peer, uint64_t due_ms)
+{
+    peer->light_check_ms = due_ms;
+    peer_plan_check(peers, peer, due_ms);
+}
+
+void peer_cancel_check(struct peer *peer)
+{
+    peer->check_ms = 0;
+}
+
+bool peer_take_light_check(struct peer *peer)
+{
+    if (peer->light_check_ms == 0 || peer->check_ms != peer->light_check_ms)
+        return false;
+    peer->light_check_ms = peer->check_ms = 0;
+    return true;
+}
+
+void peer_note_comparison(struct peer *peer, bool in_step, bool is_following)
+{
+    peer->in_step = in_step;
+    peer->is_following = is_following;
+}
+
+void peer_forget_comparison(struct peer *peer)
+{
+    peer_note_comparison(peer, false, false);
+}
+
+void peer_note_shown(struct peer *peer, enum peer_shown shown)
+{
+    peer->shown = shown;
+}
+
 void peer_note_heard(struct peer *peer, uint64_t now_ms)
 {
     peer->presence.heard = true;
@@ -48,6 +89,21 @@ void peer_note_alive(struct peers *peers, struct peer *peer)
         if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
             peers->met[peers->met_count++] = i;
     }
+}
+
+void peer_set_address(struct peer *peer, const struct gossip_address *address)
+{
+    peer->address = *address;
+}
+
+void peer_note_records_sent(struct peer *peer, size_t place)
+{
+    peer->records_place = place;
+}
+
+void peer_set_search_turn(struct peer *peer, unsigned turn)
+{
+    peer->search_turn = (uint8_t)turn;
 }
 
 void peer_note_saved(struct peers *peers, struct peer *peer)
@@ -126,8 +182,8 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
 {
     peer->state = state;
     peer->exchange = EXCHANGE_NONE;
-    peer->in_step = peer->is_following = false;
-    peer->check_ms = 0;
+    peer_forget_comparison(peer);
+    peer_cancel_check(peer);
     peer->presence.asker_count = 0;
     peer->pull.open = false;
     if (state == GOSSIP_PEER_SILENT)
@@ -394,7 +450,6 @@ int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->presence.keep_ms = 0;
     peer->presence.unanswered = 0;
     peer->acks = peer->searches = false;
-    peer->fitness = (struct fitness){0};
     peer->search_turn = 0;
     peer->advertised.port = 0;
     peer->reporter.unanswered = 0;

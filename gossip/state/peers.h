@@ -486,6 +486,20 @@ void peer_want_exchange(struct peers *peers, struct peer *peer);
 void peer_begin_exchange(struct peer *peer);
 void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no longer. */
 
+/* Plans an exchange at due_ms that checks whether peer has received what was sent. A receipt can
+ * spare a light check. */
+void peer_plan_check(struct peers *peers, struct peer *peer, uint64_t due_ms);
+void peer_plan_light_check(struct peers *peers, struct peer *peer, uint64_t due_ms);
+void peer_cancel_check(struct peer *peer);
+
+/* Cancels the check if it is a light one, and returns whether it was. */
+bool peer_take_light_check(struct peer *peer);
+
+/* What the last comparison with peer has found, and what its lists have shown. */
+void peer_note_comparison(struct peer *peer, bool in_step, bool is_following);
+void peer_forget_comparison(struct peer *peer);
+void peer_note_shown(struct peer *peer, enum peer_shown shown);
+
 /* Wants an exchange with each alive peer, and with no other. */
 void peers_ask_all(struct peers *peers);
 
@@ -520,6 +534,15 @@ static inline uint64_t peer_last_box(const struct peer *peer)
 }
 
 void peer_note_alive(struct peers *peers, struct peer *peer);
+
+/* The address has been proven, in this boot or an earlier one. */
+void peer_set_address(struct peer *peer, const struct gossip_address *address);
+
+/* The peer has been sent our records, or their ids, up to this place. */
+void peer_note_records_sent(struct peer *peer, size_t place);
+
+/* Counts its exchanges since we offered it a search for records. After 0, the next gets one. */
+void peer_set_search_turn(struct peer *peer, unsigned turn);
 
 void peer_note_saved(struct peers *peers, struct peer *peer); /* The store has its address. */
 

@@ -169,12 +169,9 @@ static void list_records(struct gossip_node *node, struct peer *peer, uint8_t *b
         memcpy(bytes + list.entries.size, records->items[place]->id, GOSSIP_ID_SIZE);
         list.entries.size += GOSSIP_ID_SIZE;
     }
-    if (place < records->count) {
+    if (place < records->count)
         list.last = records->items[place - 1]->id;
-        peer->records_place = place;
-    } else {
-        peer->records_place = 0;
-    }
+    peer_note_records_sent(peer, place < records->count ? place : 0);
     *ret_list = list;
 }
 
@@ -213,8 +210,8 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
                      const struct wire_digest *digest)
 {
     bool in_step = memcmp(own->root, digest->root, sizeof(own->root)) == 0;
+    bool is_following = false;
 
-    peer->is_following = false;
     if (memcmp(own->records_root, digest->records_root, sizeof(own->records_root)) == 0) {
         int error = revocations_note_same(node, peer);
 
@@ -222,12 +219,12 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
             error = records_first_note_same(node, peer);
         if (error < 0)
             return error;
-        peer->is_following =
+        is_following =
             !in_step && light_is_under_way(node, peer) && !node->lasting.start.wants_receipts;
     }
-    peer->in_step = in_step;
+    peer_note_comparison(peer, in_step, is_following);
     peer->in_step_ms = node->now_ms;
-    peer->check_ms = 0; /* If the peer lacks events, they are on their way. */
+    peer_cancel_check(peer); /* If the peer lacks events, they are on their way. */
     peer->in_step_number = node->delivery;
     if (!in_step || MUSEUM(NO_HEADS))
         return GOSSIP_OK;
@@ -274,7 +271,7 @@ static bool list_all(struct gossip_node *node, struct peer *peer, const struct o
     if (!opening->walks || is_whole(&digest->authors))
         return false;
     digest->authors.present = has_many;
-    peer->is_crowded = false; /* The walk finds out again. */
+    walk_forget_crowding(peer);
     return true;
 }
 
@@ -468,7 +465,7 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         if (*ret_error < 0)
             return GOSSIP_DATAGRAM_NO_ROOM;
         if (peer->in_step) {
-            peer->shown = SHOWN_ALL;
+            peer_note_shown(peer, SHOWN_ALL);
             reissue_knows_all(node, number, &(struct digest_path){.depth = 0});
             node->stats.in_step++;
             slow_down(node);
@@ -492,7 +489,7 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         return GOSSIP_DATAGRAM_MALFORMED;
     if (result > 0 && digest->step == STEP_ANSWER && peer->shown != SHOWN_ALL &&
         lacks_none_of_ours(node, digest, &comparison))
-        peer->shown = comparison.need_count == 0 ? SHOWN_ALL : SHOWN_OWN;
+        peer_note_shown(peer, comparison.need_count == 0 ? SHOWN_ALL : SHOWN_OWN);
     if (result > 0 && digest->step == STEP_ANSWER)
         result = close_exchange(node, number, digest, &comparison);
     if (result >= 0 && digest->step == STEP_ANSWER)

@@ -92,7 +92,7 @@ int record_search_offer(struct gossip_node *node, struct peer *peer, const struc
     struct writer message = {bytes, sizeof(bytes), 0, false};
 
     peer->searches = peer->searches || opening->searches;
-    peer->search_turn = is_needed ? (uint8_t)(peer->search_turn % SEARCH_EVERY + 1) : 0;
+    peer_set_search_turn(peer, is_needed ? (unsigned)peer->search_turn % SEARCH_EVERY + 1 : 0);
     if (!peer_can(peer, CAN_SEARCH_RECORDS) || peer->search_turn != 1)
         return GOSSIP_OK;
     describe(&node->records, (struct range){0}, &message);

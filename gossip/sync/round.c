@@ -189,7 +189,7 @@ static int ask_the_wanted(struct gossip_node *node)
         if (peer->check_ms != 0 && peer->check_ms <= node->now_ms) {
             if (peer->check_ms == peer->light_check_ms)
                 presence_note_unanswered(node, peer, peer->holdings.asking.asked_ms);
-            peer->check_ms = 0;
+            peer_cancel_check(peer);
             peer_want_exchange(&node->peers, peer);
         }
         if (peer->exchange != EXCHANGE_WANTED || peer->state != GOSSIP_PEER_ALIVE)

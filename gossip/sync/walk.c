@@ -177,3 +177,8 @@ enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t number, stru
     *ret_error = result < 0 ? result : GOSSIP_OK;
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
+
+void walk_forget_crowding(struct peer *peer)
+{
+    peer->is_crowded = false;
+}

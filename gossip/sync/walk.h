@@ -15,6 +15,7 @@
 #include "gossip/format/wire.h"
 
 struct gossip_node;
+struct peer;
 
 /* Sends peer the hashes below the root. NOMEM. */
 int walk_begin(struct gossip_node *node, uint32_t peer, const uint8_t exchange[GOSSIP_NONCE_SIZE]);
@@ -23,5 +24,8 @@ int walk_begin(struct gossip_node *node, uint32_t peer, const uint8_t exchange[G
  * at most twice as large. NOMEM. */
 enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t peer, struct reader message,
                                  int *ret_error);
+
+/* Call this before a walk, which finds out again whether too many authors differ. */
+void walk_forget_crowding(struct peer *peer);
 
 #endif

@@ -182,8 +182,7 @@ FIELD_OWNERS = {
     "state/assembly": ["assemblies"],
     "state/held": ["held"],
     "state/pace": ["pace", "reports.next"],
-    "state/peers": ["peers", "peer.holdings", "peer.presence", "presence", "peer.fitness", "peer.forward",
-                    "peer.lease"],
+    "state/peers": ["peers", "presence"],
     "state/targets": ["peers.targets", "peers.target_count", "target.address", "target.peer"],
     "state/keepalive": ["presence.keep_ms", "presence.opened_ms", "presence.leaned", "peers.has_leaning"],
     "state/mentions": ["mentions"],
@@ -221,7 +220,7 @@ FIELD_OWNERS = {
     "publish/reissue": ["reissue"],
     "sync/fetch/pruned_branch": ["reissue.pages_ms"],
     "sync/send/candidates": ["forward_peer.failures", "forward_peer.barred_ms", "forwarding.seek_ms",
-                        "forwarding.is_around", "forwarding.is_spared"],
+                             "forwarding.is_around", "forwarding.is_spared"],
     "sync/send/gauge": ["gossip_node.gauge", "gauge", "gauge_answers"],
     "sync/send/light": ["light", "pace.is_remote"],
     "sync/send/forward": ["forwarding", "forward_peer", "forward_watch"],
@@ -230,8 +229,9 @@ FIELD_OWNERS = {
     "sync/fetch/claims": ["claims", "claim", "promise", "trust", "pull_want.trust", "pull_want.number", "race_entry"],
     "sync/fetch/repair": ["repair"],
     "sync/send/neighbours": ["spread_peer.ids", "spread_peer.id_count", "spread_peer.counter", "spread_peer.hears_only",
-                        "spread_peer.told", "spread_peer.repeat", "spread_peer.has_news",
-                        "pace.told_ms", "pace.told_count"],
+                             "spread_peer.told", "spread_peer.repeat", "spread_peer.has_news",
+                             "spread_peer.relies_on_reports", "pace.told_ms", "pace.told_count"],
+    "sync/send/relay": ["spread_peer.relay"],
     "sync/send/slots": ["slots", "slot_wait"],
     "sync/send/uplink": ["uplink", "second"],
     "floors/diverged": ["reissue.has_diverged"],
@@ -253,7 +253,7 @@ FIELD_OWNERS = {
     "sync/contact/greet": ["greeter"],
     "sync/contact/dialer": ["dialer", "target", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
     "sync/contact/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms",
-                      "presence.goodbye_ms", "presence.vain_tests", "presence.tested_ms"],
+                              "presence.goodbye_ms", "presence.vain_tests", "presence.tested_ms"],
     "sync/send/pages": ["gossip_node.pages"],
     "sync/fetch/pull": ["pulls", "pull"],
     "sync/progress/readiness": ["readiness"],
@@ -265,6 +265,47 @@ FIELD_OWNERS = {
     "sync/send/spread": ["spread_gathered"],
     "sync/contact/suspicion": ["peers.verdict_ms", "presence.vouched_ms", "presence.guesser", "presence.verdict_ms"],
 }
+# The owner of each field of struct peer. A new field needs one.
+PEER_OWNERS = {
+    "node": "digests",
+    "state/peers": "number state address saved has_boot boot_id rings past_boot_count exchange check_ms "
+                   "light_check_ms in_step is_following shown records_place search_turn presence "
+                   "holdings spread",
+    "state/rtt": "rtt_ms near_ms leap_ms usual_ms",
+    "state/outbox": "has_pair_key pair_key counter sent_ms",
+    "state/budget": "read_bytes read_ms budget",
+    "state/path": "path",
+    "history/coverage": "has_unlimited has_overstepped",
+    "history/departure": "has_left left_ms",
+    "history/witness": "next_witness",
+    "members/members": "certificate absence",
+    "members/standing": "end is_untold may_evict rights",
+    "sync/send/flow": "flow acks",
+    "sync/send/fitness": "fitness",
+    "sync/send/forward": "forward",
+    "sync/send/forwarder": "lease",
+    "sync/fetch/pull": "pull window_bytes window_limit wholes patience",
+    "sync/fetch/claims": "promise",
+    "sync/fetch/audit": "audit_ms",
+    "sync/fetch/records_first": "records_first",
+    "sync/contact/greet": "boot_count greeted has_token token token_ms put_off_ms",
+    "sync/contact/addresses": "advertise advertised sought told",
+    "sync/contact/authentication": "renewals_known renewals_ms renewals_since_ms",
+    "sync/contact/beacons": "local_until_ms",
+    "sync/contact/refuse": "has_been_told told_ms",
+    "sync/progress/catch_up": "goal",
+    "sync/progress/readiness": "awaited_until_ms drained_hops stage waiting_hops",
+    "sync/progress/reports": "reported reporter",
+    "sync/recovery/reboot": "vouch vouch_after",
+    "sync/walk": "is_crowded",
+    "sync/record_search": "searches",
+    "sync/exchange": "answered answered_exchange answers asked_at asked_ms asked_next exchanges "
+                     "in_step_ms in_step_number list_place revisits",
+}
+for owner, names in PEER_OWNERS.items():
+    FIELD_OWNERS.setdefault(owner, []).extend("peer." + name for name in names.split())
+# These functions of peers.c give any field of a peer its first value.
+RESETS = r"(?ms)^int (peers_add|peer_set_boot)\(.*?^\}"
 # Fields of a node that only their owner may even read. Others ask it named questions.
 PRIVATE_FIELDS = {"uplink": "sync/send/uplink"}
 # Every module adds to the counters, and to the stamp when it has seen or written an event.
@@ -275,7 +316,7 @@ FOREIGN_WRITES = {
     "node": ["authors.dirty_end"],
     "start": ["deliveries.last_ttl", "gossip_node.delivery", "gossip_node.have", "gossip_node.self"],
     "state/pace": ["reports.absent_ms", "reports.absent_pause_ms", "reports.due_ms", "reports.round_ms"],
-    "state/peers": ["peers.target_due_ms", "pull.fails", "pull.open", "reporter.surveyed_ms", "reporter.unanswered"],
+    "state/peers": ["peers.target_due_ms", "pull.fails", "pull.open"],
     "history/issued": ["reissue.is_due", "reissue.learn_ms", "reissue.seeks"],
     "members/cuts": ["gossip_node.have"],
     "publish/epoch": ["amnesia.began_with_evidence", "amnesia.evidence", "amnesia.is_minted", "amnesia.known_boot",
@@ -431,8 +472,13 @@ def fields(root, owned=None, excepted=None):
         struct, _, field = row.partition(".")
         if struct not in structs or (field and field not in structs[struct]):
             yield f"FIELD_OWNERS: there is no {row}"
+    for field in structs.get("peer", ()):
+        if f"peer.{field}" not in owner_of:
+            yield f"PEER_OWNERS: peer.{field} has no owner; name the one file that assigns it"
     for path, text in texts.items():
         module = path.with_suffix("").as_posix()[len("gossip/"):]
+        if module == "state/peers":
+            text = re.sub(RESETS, lambda match: "\n" * match[0].count("\n"), text)
         for field, owner in PRIVATE_FIELDS.items():
             if module != owner and re.search(rf"->{field}\b", text):
                 yield f"{path}: reads {field}, which only {owner}.c may"

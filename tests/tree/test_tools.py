@@ -187,6 +187,9 @@ class Structure(unittest.TestCase):
         self.check(check(["floor.stage"]), {**good, "gossip/gap.c": code("floor->stage = 1;")})
         self.check(check(["floor.stage"]), good, "take it out")
         self.check(check(rows=["floor", "floor.gone"]), good, "there is no floor.gone")
+        with_peer = {**good, "gossip/peers.h": "struct peer {\n    int rtt_ms;\n};\n"}
+        self.check(check(), with_peer, "peer.rtt_ms has no owner")
+        self.check(check(rows=["floor", "peer.rtt_ms"]), with_peer)
 
     def faults_of_call(self, caller, called):
         """What layers() says of a tree in which one file includes and calls another."""

@@ -11,6 +11,7 @@
 #include "gossip/sync/contact/liveness.h"
 
 enum {
+    ADVERTISE_TIMES = 4, /* In case messages are lost. */
     /* How many peers learn of a newly proven peer at once. In a large cluster others tell the
      * rest. */
     INTRODUCED_TO = 4,
@@ -99,6 +100,13 @@ int addresses_vouch(struct gossip_node *node, uint32_t asker, const struct peer 
     uint8_t entries[2 * ENTRY_SIZE];
 
     return send_entries(node, asker, MESSAGE_ADDRESSES, entries, write_entries(peer, entries));
+}
+
+void addresses_plan_advertising(const struct gossip_node *node, struct peer *peer)
+{
+    const struct gossip_address *advertised = node->options.advertised;
+
+    peer->advertise = advertised == NULL || advertised->port == 0 ? 0 : ADVERTISE_TIMES;
 }
 
 int addresses_advertise(struct gossip_node *node, struct peer *peer)

@@ -36,6 +36,9 @@ int addresses_advertise(struct gossip_node *node, struct peer *peer);
 /* Tells asker where we hear peer. NOMEM. */
 int addresses_vouch(struct gossip_node *node, uint32_t asker, const struct peer *peer);
 
+/* The next few exchanges tell peer the address of options.advertised, if there is one. */
+void addresses_plan_advertising(const struct gossip_node *node, struct peer *peer);
+
 int addresses_time(struct gossip_node *node);
 uint64_t addresses_deadline(const struct gossip_node *node);
 

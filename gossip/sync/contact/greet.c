@@ -33,8 +33,7 @@ enum {
     CHALLENGED_PERIODS = 30,
     TOKEN_FRESH_MS = GOSSIP_TOKEN_SLOT_MS,
     SECOND_MS = 1000,
-    ADVERTISE_TIMES = 4, /* In case messages are lost. */
-    CROWD = 10,          /* A node that meets more peers in a second is in a crowd. */
+    CROWD = 10, /* A node that meets more peers in a second is in a crowd. */
 };
 
 static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
@@ -120,19 +119,12 @@ static int begin_talk(struct gossip_node *node, struct peer *peer, bool is_found
     return is_crowded && is_found ? GOSSIP_OK : addresses_introduce(node, peer->number);
 }
 
-static void plan_advertising(const struct gossip_node *node, struct peer *peer)
-{
-    const struct gossip_address *advertised = node->options.advertised;
-
-    peer->advertise = advertised == NULL || advertised->port == 0 ? 0 : ADVERTISE_TIMES;
-}
-
 void greet_advertise(struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        plan_advertising(node, peer);
+        addresses_plan_advertising(node, peer);
         if (peer_is_there(peer))
             peer_want_exchange(&node->peers, peer);
     }
@@ -178,7 +170,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         dialer_note_moved(node, &peer->address);
         path_forget(&peer->path);
     }
-    peer->address = *address;
+    peer_set_address(peer, address);
     if (peer->end != NULL)
         return GOSSIP_OK; /* The peer is out. Now that its address is proven, it can be told so. */
     if (absence_is_over_limit(node, peer))
@@ -195,10 +187,10 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         return error;
     node_hearing_changed(node);
     reports_soon_of_all(node);
-    peer->in_step = peer->is_following = false;
-    peer->shown = SHOWN_NOTHING;
+    peer_forget_comparison(peer);
+    peer_note_shown(peer, SHOWN_NOTHING);
     records_first_begin(peer);
-    plan_advertising(node, peer);
+    addresses_plan_advertising(node, peer);
     reissue_met(node);
     error = save_address(node, peer);
     if (error < 0)

@@ -367,7 +367,7 @@ int liveness_review(struct gossip_node *node, uint32_t number)
             peer->presence.heard_ms < peer->asked_ms ? peer->asked_ms - peer->presence.heard_ms : 0;
         relay_missed(node, number);
     }
-    peer->in_step = peer->is_following = false;
+    peer_forget_comparison(peer);
     if (peer->presence.missed >= misses_allowed(node, peer))
         return fall_silent(node, number);
     peer_want_exchange(&node->peers, peer);

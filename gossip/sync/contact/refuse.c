@@ -2,6 +2,7 @@
 
 #include "gossip/format/eviction.h"
 #include "gossip/members/members.h"
+#include "gossip/members/standing.h"
 #include "gossip/sync/contact/authentication.h"
 #include "gossip/sync/send/serve.h"
 
@@ -51,10 +52,7 @@ int refuse_time(struct gossip_node *node)
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         struct peer *peer = node->peers.items[i];
 
-        if (!peer->is_untold)
-            continue;
-        peer->is_untold = false;
-        if (peer->end != NULL)
+        if (standing_take_untold(peer) && peer->end != NULL)
             error = refuse_tell(node, i);
     }
     return error;

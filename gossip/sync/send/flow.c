@@ -919,3 +919,8 @@ void flows_check(const struct gossip_node *node, const struct sample *sample)
     }
     assert(open == flow->open && pushes == flow->pushes);
 }
+
+void flow_note_acking(struct peer *peer)
+{
+    peer->acks = true;
+}

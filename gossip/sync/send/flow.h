@@ -168,4 +168,7 @@ int flows_time(struct gossip_node *node);
 uint64_t flows_deadline(const struct gossip_node *node);
 void flows_check(const struct gossip_node *node, const struct sample *sample);
 
+/* A message has shown that the process of peer sends acks. */
+void flow_note_acking(struct peer *peer);
+
 #endif

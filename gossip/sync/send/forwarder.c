@@ -75,9 +75,9 @@ static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t 
         if (!peer_is_there(peer) || peer == writer || peer->check_ms != 0 ||
             gossip_vclock_get(&peer->holdings.clock, author) >= seq)
             continue;
-        peer->check_ms = most(node->now_ms, peer->asked_ms + SWEEP_PAUSE_MS) +
-                         random_below(&node->random, SWEEP_SPREAD_MS);
-        peer_stir(&node->peers, peer);
+        peer_plan_check(&node->peers, peer,
+                        most(node->now_ms, peer->asked_ms + SWEEP_PAUSE_MS) +
+                            random_below(&node->random, SWEEP_SPREAD_MS));
     }
 }
 

@@ -98,9 +98,8 @@ bool light_note_receipt(struct gossip_node *node, struct peer *peer)
 {
     const struct gossip_vclock *clock = &peer->holdings.clock;
 
-    if (peer->light_check_ms == 0 || peer->check_ms != peer->light_check_ms)
+    if (!peer_take_light_check(peer))
         return false;
-    peer->light_check_ms = peer->check_ms = 0;
     for (size_t rest = clock->count, i = node->have.count;
          uncovered_next(clock, &node->have, &rest, &i);) {
         uint32_t author = node->have.authors[i];
@@ -122,8 +121,7 @@ static struct peer *check(struct gossip_node *node, struct peer *peer)
     if (peer->in_step_number >= node->light.planned &&
         node->now_ms - peer->in_step_ms < node->light.pause_ms)
         return NULL; /* An exchange has done the same. */
-    peer->light_check_ms = peer->check_ms = node->now_ms + peer_patience(peer);
-    peer_stir(&node->peers, peer);
+    peer_plan_light_check(&node->peers, peer, node->now_ms + peer_patience(peer));
     return peer;
 }
 

@@ -74,8 +74,7 @@ void neighbours_plan_check(struct gossip_node *node, struct peer *peer)
     else if (due_ms < peer->in_step_ms + node->options.period_ms)
         due_ms = peer->in_step_ms + node->options.period_ms +
                  random_below(&node->random, node->options.period_ms);
-    peer->check_ms = due_ms;
-    peer_stir(&node->peers, peer);
+    peer_plan_check(&node->peers, peer, due_ms);
 }
 
 /* A peer has told us whom it hears. A node that it does not hear may be gone: if we have not heard

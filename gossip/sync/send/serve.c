@@ -253,7 +253,7 @@ static int cut_records_from(struct window *window, uint32_t peer, const uint8_t 
         bytes += records->items[place]->size;
         error = window_add_record(window, records->items[place]);
     }
-    window->node->peers.items[peer]->records_place = place;
+    peer_note_records_sent(window->node->peers.items[peer], place);
     budget_note_read(window->node, peer, bytes);
     return error;
 }
@@ -607,7 +607,7 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
      * peer begins another one. */
     if (peer->search_turn == 1 && pull->records.size > 0 &&
         pull->records.size <= SEARCHED_IDS * GOSSIP_ID_SIZE)
-        peer->search_turn = 0;
+        peer_set_search_turn(peer, 0);
     withhold(node, peer, &copy);
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
     if (*ret_error >= 0 && !slots_admit_answer(node, peer, &copy))
