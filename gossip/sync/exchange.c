@@ -419,86 +419,116 @@ static void want_later_records(struct gossip_node *node, const struct peer *peer
     comparison->record_count++;
 }
 
-static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number,
+/* Asks for what the lists of a digest have shown to be missing here. */
+static int pull_needs(struct gossip_node *node, const struct peer *peer,
+                      const struct wire_digest *digest, struct comparison *comparison)
+{
+    if (digest->records.present)
+        want_later_records(node, peer, &digest->records, comparison);
+    return pull_begin(node, peer->number, comparison->needs, comparison->need_count,
+                      comparison->records, comparison->record_count);
+}
+
+/* What any answer tells of the path to peer. is_last: it answers our latest opening. */
+static void note_round_trip(struct gossip_node *node, struct peer *peer, bool is_last)
+{
+    /* asked_ms is the time of the last question only. An earlier one has taken longer. After a
+     * stall, the late answer to an earlier one may have ended the exchange. */
+    if (peer_has_open_exchange(peer) ? is_last || node->now_ms - peer->asked_ms > peer->rtt_ms
+                                     : is_last && peer->leap_ms != 0)
+        peers_note_answer(&node->peers, peer, peer->asked_ms, node->now_ms);
+    peer_end_exchange(peer);
+    /* An exchange may be due, or our patience may be shorter now. */
+    peer_stir(&node->peers, peer);
+    peer->answers++;
+    liveness_note_answer(node, peer);
+    uplink_note_trip(node, peer);
+    gauge_review(node, peer);
+    light_review(node);
+    symptoms_note_answer(node, peer, is_last);
+}
+
+/* The first digest has only the peer's roots. We answer with ours, and with lists if they differ.
+ */
+static enum gossip_verdict take_opening(struct gossip_node *node, struct peer *peer,
+                                        const struct wire_digest *digest, int *ret_error)
+{
+    struct opening opening = opening_read(digest->exchange);
+
+    if (digest->authors.present || digest->records.present)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    peers_note_opening(&node->peers, peer, node->now_ms);
+    pace_note_asked(node);
+    *ret_error = answer(node, peer->number, digest, &opening);
+    readiness_note_opening(node, peer, &opening);
+    /* A far peer may rely on us as its gateway, and we rarely begin an exchange with it. */
+    if (*ret_error >= 0 && peer_is_far(peer))
+        *ret_error = neighbours_tell_again(node, peer->number);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* The second digest answers our opening. If the roots are equal, the exchange is over. Otherwise we
+ * show the peer what it lacks, and pull what we lack. */
+static enum gossip_verdict take_answer(struct gossip_node *node, struct peer *peer,
                                        const struct wire_digest *digest, int *ret_error)
 {
-    struct peer *peer = node->peers.items[number];
+    bool is_last = place_of(peer, digest->exchange) == (peer->asked_next - 1) % EXCHANGES_KEPT;
     struct comparison comparison;
     struct digest_roots own;
     int result;
 
-    if (digest->step == STEP_OPEN) {
-        struct opening opening = opening_read(digest->exchange);
-
-        if (digest->authors.present || digest->records.present)
-            return GOSSIP_DATAGRAM_MALFORMED;
-        peers_note_opening(&node->peers, peer, node->now_ms);
-        pace_note_asked(node);
-        *ret_error = answer(node, number, digest, &opening);
-        readiness_note_opening(node, peer, &opening);
-        /* A far peer may rely on us as its gateway, and we rarely begin an exchange with it. */
-        if (*ret_error >= 0 && peer_is_far(peer))
-            *ret_error = neighbours_tell_again(node, number);
+    if (!take_exchange(peer, digest->exchange))
+        return GOSSIP_DATAGRAM_UNASKED;
+    note_round_trip(node, peer, is_last);
+    roots(node, digest->exchange, &own);
+    *ret_error = note_step(node, peer, &own, digest);
+    if (*ret_error < 0)
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    if (peer->in_step) {
+        peer_note_shown(peer, SHOWN_ALL);
+        reissue_knows_all(node, peer->number, &(struct digest_path){.depth = 0});
+        node->stats.in_step++;
+        slow_down(node);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
-    if (digest->step == STEP_ANSWER) {
-        bool is_last = place_of(peer, digest->exchange) == (peer->asked_next - 1) % EXCHANGES_KEPT;
-
-        if (!take_exchange(peer, digest->exchange))
-            return GOSSIP_DATAGRAM_UNASKED;
-        /* asked_ms is the time of the last question only. An earlier one has taken longer. After a
-         * stall, the late answer to an earlier one may have ended the exchange. */
-        if (peer_has_open_exchange(peer) ? is_last || node->now_ms - peer->asked_ms > peer->rtt_ms
-                                         : is_last && peer->leap_ms != 0)
-            peers_note_answer(&node->peers, peer, peer->asked_ms, node->now_ms);
-        peer_end_exchange(peer);
-        /* An exchange may be due, or our patience may be shorter now. */
-        peer_stir(&node->peers, peer);
-        peer->answers++;
-        liveness_note_answer(node, peer);
-        uplink_note_trip(node, peer);
-        gauge_review(node, peer);
-        light_review(node);
-        symptoms_note_answer(node, peer, is_last);
-        roots(node, digest->exchange, &own);
-        *ret_error = note_step(node, peer, &own, digest);
-        if (*ret_error < 0)
-            return GOSSIP_DATAGRAM_NO_ROOM;
-        if (peer->in_step) {
-            peer_note_shown(peer, SHOWN_ALL);
-            reissue_knows_all(node, number, &(struct digest_path){.depth = 0});
-            node->stats.in_step++;
-            slow_down(node);
-            return GOSSIP_DATAGRAM_ACCEPTED;
-        }
-        if (is_settled(node, peer))
-            slow_down(node);
-        else
-            node_wake(node);
-    } else {
-        if (!peer->answered ||
-            !gossip_equal(peer->answered_exchange, digest->exchange, GOSSIP_NONCE_SIZE))
-            return GOSSIP_DATAGRAM_UNASKED;
-        peer->answered = false;
-    }
+    if (is_settled(node, peer))
+        slow_down(node);
+    else
+        node_wake(node);
     comparison_start(&comparison, LIST_ROOM);
-    if (digest->step == STEP_ANSWER)
-        comparison.since = peer->asked_at;
-    result = compare(node, number, digest, &comparison);
+    comparison.since = peer->asked_at;
+    result = compare(node, peer->number, digest, &comparison);
     if (result == 0)
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (result > 0 && digest->step == STEP_ANSWER && peer->shown != SHOWN_ALL &&
-        lacks_none_of_ours(node, digest, &comparison))
+    if (result > 0 && peer->shown != SHOWN_ALL && lacks_none_of_ours(node, digest, &comparison))
         peer_note_shown(peer, comparison.need_count == 0 ? SHOWN_ALL : SHOWN_OWN);
-    if (result > 0 && digest->step == STEP_ANSWER)
-        result = close_exchange(node, number, digest, &comparison);
-    if (result >= 0 && digest->step == STEP_ANSWER)
-        result = records_first_note_list(node, peer, &digest->records, comparison.record_count);
-    if (digest->records.present)
-        want_later_records(node, peer, &digest->records, &comparison);
+    if (result > 0)
+        result = close_exchange(node, peer->number, digest, &comparison);
     if (result >= 0)
-        result = pull_begin(node, number, comparison.needs, comparison.need_count,
-                            comparison.records, comparison.record_count);
+        result = records_first_note_list(node, peer, &digest->records, comparison.record_count);
+    if (result >= 0)
+        result = pull_needs(node, peer, digest, &comparison);
+    *ret_error = result < 0 ? result : GOSSIP_OK;
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* The third digest lists what the peer has beyond our answer. We pull that. */
+static enum gossip_verdict take_close(struct gossip_node *node, struct peer *peer,
+                                      const struct wire_digest *digest, int *ret_error)
+{
+    struct comparison comparison;
+    int result;
+
+    if (!peer->answered ||
+        !gossip_equal(peer->answered_exchange, digest->exchange, GOSSIP_NONCE_SIZE))
+        return GOSSIP_DATAGRAM_UNASKED;
+    peer->answered = false;
+    comparison_start(&comparison, LIST_ROOM);
+    result = compare(node, peer->number, digest, &comparison);
+    if (result == 0)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (result > 0)
+        result = pull_needs(node, peer, digest, &comparison);
     *ret_error = result < 0 ? result : GOSSIP_OK;
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
@@ -516,7 +546,12 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
         return GOSSIP_DATAGRAM_MALFORMED;
     place = digest.step == STEP_ANSWER ? place_of(peer, digest.exchange) : EXCHANGES_KEPT;
     answers_last = place == (peer->asked_next - 1) % EXCHANGES_KEPT;
-    verdict = take_digest(node, number, &digest, ret_error);
+    if (digest.step == STEP_OPEN)
+        verdict = take_opening(node, peer, &digest, ret_error);
+    else if (digest.step == STEP_ANSWER)
+        verdict = take_answer(node, peer, &digest, ret_error);
+    else
+        verdict = take_close(node, peer, &digest, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     if (*ret_error >= 0 && place < EXCHANGES_KEPT)
