@@ -1,5 +1,6 @@
 /*
- * A whole node: what `gossip node` and libgossip-server both are. See gossip/server.h.
+ * Opens and closes a whole node: what `gossip node` and libgossip-server both are. See
+ * gossip/server.h.
  */
 #ifndef CMD_SERVER_H
 #define CMD_SERVER_H
@@ -14,6 +15,7 @@
 #include "cmd/server/node/syncer.h"
 #include "cmd/server/node/troubles.h"
 #include "cmd/server/node/turns.h"
+#include "gossip/format/datagram.h"
 #include "gossip/server.h"
 #include "store/base/process.h"
 
@@ -87,6 +89,12 @@ struct gossip_server {
     int epoll;
     struct api_response answer;
 };
+
+/* Whether --advertise names no machine, as 0.0.0.0 does. */
+static inline bool server_advertises_any(const struct gossip_server *server)
+{
+    return server->advertised.port != 0 && address_is_any(&server->advertised);
+}
 
 /* Starts a server that is all zero but for its options. Returns an enum gossip_error, as
  * gossip_server_open() does, and complains of it. With options.is_check it only tries what needs no
