@@ -13,13 +13,14 @@
 #ifndef STATX_BTIME /* musl has statx() only from 1.2.5 on. The layout is that of statx(2). */
 #include <sys/syscall.h>
 
-enum { STATX_INO = 0x100, STATX_BTIME = 0x800 };
+enum { STATX_INO = 0x100, STATX_SIZE = 0x200, STATX_BTIME = 0x800 };
 
 struct statx {
     uint32_t stx_mask;
     uint32_t before_ino[7];
     uint64_t stx_ino;
-    uint64_t before_btime[5];
+    uint64_t stx_size;
+    uint64_t before_btime[4];
     struct {
         int64_t tv_sec;
         uint32_t tv_nsec;
