@@ -11,6 +11,7 @@ import contextlib
 import http.client
 import os
 import shutil
+import socket
 import sqlite3
 import subprocess
 import sys
@@ -180,9 +181,9 @@ class SlowDiskTest(Fixture):
 class AfterTheSyncTest(Fixture):
     """A request that comes during a sync fares as if it had come just after it."""
 
-    def send(self, token, method):
+    def send(self, token, method, body=None):
         connection = SidecarFixture.connect(self)
-        connection.request(method, "/v1/value?key=k", headers={"Authorization": "Bearer " + token})
+        connection.request(method, "/v1/value?key=k", body, headers={"Authorization": "Bearer " + token})
         return connection
 
     def keep_reading(self, seconds):
@@ -207,6 +208,13 @@ class AfterTheSyncTest(Fixture):
             sent += [self.send(token, method) for method in ("GET", "PUT") for token in (WRONG, READER)]
             self.keep_reading(0.02)
         self.assertEqual([connection.getresponse().status for connection in sent], [200, 401] * 3)
+
+    def test_a_client_may_close_its_half(self):
+        with self.held_put(f"delay_enter={PATIENCE}s"):
+            sent = self.send(WRITER, "PUT", b"1")
+            sent.sock.shutdown(socket.SHUT_WR)
+            self.keep_reading(0.02)
+        self.assertEqual(sent.getresponse().status, 200)
 
     def test_the_time_to_show_a_token_begins_after_it(self):
         late = SidecarFixture.connect(self)

@@ -139,7 +139,7 @@ void http_review(struct http *http)
 
         if (caller->permit)
             caller->permit = permit;
-        if (!permit && !caller->is_anonymous)
+        if (!permit && !caller->is_anonymous && !caller->is_unjudged)
             drop(http, caller);
     }
     queue_review(http->api->options.gossip, may_still_write, http);

@@ -5,6 +5,7 @@
  */
 #include "cmd/server/http/http_state.h"
 
+#include <poll.h>
 #include <string.h>
 
 #include "cmd/base/now.h"
@@ -19,14 +20,36 @@ static bool may_pass(const struct connection *connection, const struct request_p
            !connection_has_argument(connection, "base");
 }
 
+/* If a connection is resumed at its head, libmicrohttpd reads first. So it would drop the request
+ * of a client that has closed its own half. */
+static bool may_suspend(const struct connection *connection)
+{
+    return poll(&(struct pollfd){.fd = connection->descriptor, .events = POLLRDHUP}, 1, 0) == 0;
+}
+
 bool saving_puts_off_head(struct http *http, struct caller *caller, const struct request_part *part)
 {
-    if (!http->is_saving || http->asker != API_BEARER ||
-        (may_pass(&caller->connection, part) && !tokens_have_changed(http->api->options.tokens)))
+    const struct tokens *tokens = http->api->options.tokens;
+
+    caller->is_unjudged = http->is_saving && http->asker == API_BEARER &&
+                          (!may_pass(&caller->connection, part) || tokens_have_changed(tokens));
+    /* The body of a stranger is not taken, so its head must wait. */
+    if (!caller->is_unjudged ||
+        tokens_find(tokens, connection_header(&caller->connection, "Authorization")) ||
+        !may_suspend(&caller->connection))
         return false;
     caller->awaits_save = true;
     connection_suspend(&caller->connection);
     return true;
+}
+
+bool saving_rejudge(struct exchange *exchange)
+{
+    if (exchange->http->is_saving || !exchange->caller->is_unjudged)
+        return true;
+    exchange->caller->is_unjudged = false;
+    bearer_read_token(exchange);
+    return !bearer_lacks_token(exchange);
 }
 
 static void put_off(struct exchange *exchange)
@@ -42,7 +65,8 @@ bool saving_puts_off(struct exchange *exchange, const struct request_part *part)
 {
     if (!exchange->http->is_saving ||
         (!exchange->waits &&
-         (exchange->answered || (!exchange->is_untimed && may_pass(exchange->connection, part)))))
+         (exchange->answered || (!exchange->is_untimed && !exchange->caller->is_unjudged &&
+                                 may_pass(exchange->connection, part)))))
         return false;
     put_off(exchange);
     return true;

@@ -21,6 +21,7 @@ struct caller {
     /* At the port of --api: */
     bool is_anonymous;           /* It has shown no token yet. */
     bool awaits_save;            /* It is suspended by saving_puts_off_head(). */
+    bool is_unjudged;            /* Its request came during a save, so its token is read again. */
     const struct permit *permit; /* Of its last request; NULL if that is unknown or revoked. */
     uint8_t permit_id[GOSSIP_HASH_SIZE]; /* Of the last known token that it has shown. */
 };
@@ -138,8 +139,10 @@ void body_release(struct exchange *exchange);
 
 /* ---- http_saving.c: gets while the node waits for the disk. ---- */
 
-/* Whether the token of a new request must be judged after the save. If so, its head comes again
- * then. */
+/* After the save, reads the token of a request that came during it. False if that is refused. */
+bool saving_rejudge(struct exchange *exchange);
+
+/* Whether the head of a new request must wait for the save. If so, it comes again then. */
 bool saving_puts_off_head(struct http *http, struct caller *caller,
                           const struct request_part *part);
 
