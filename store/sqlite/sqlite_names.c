@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
@@ -15,7 +16,7 @@
 #include "store/sqlite/sqlite_backup.h"
 #include "store/sqlite/sqlite_file.h"
 
-enum { PATIENCE_MS = 2000, PAUSE_MS = 10, ANSWER_SIZE = 128 };
+enum { PATIENCE_MS = 2000, PAUSE_MS = 10, COPY_PAUSE_MS = 250, ANSWER_SIZE = 128 };
 
 enum name_state { NAME_OURS, NAME_MISSING, NAME_TAKEN };
 
@@ -203,6 +204,15 @@ static bool is_of_other_node(struct sqlite_names *names, struct sqlite_database 
            compare(database, path, false, SELECT_OWN_KEY) == LIKENESS_OTHER;
 }
 
+static bool is_at_its_path(const struct sqlite_names *names)
+{
+    struct file_number found;
+
+    return file_number_read(AT_FDCWD, names->written, &found) &&
+           file_number_is(found,
+                          names->link.name != NULL ? names->link.file : names->database.file);
+}
+
 /* Whether the path leads to a store of this node in another directory, as after a move to another
  * volume. */
 static bool is_superseded(struct sqlite_names *names, struct sqlite_database *database)
@@ -331,6 +341,10 @@ static enum store_files give_way(struct sqlite_names *names, struct sqlite_room 
     struct sqlite_database *database = room->database;
     char path[PATH_MAX];
 
+    /* The copy may still be under way. */
+    for (unsigned ms = 0; ms < PATIENCE_MS && !successor_has_all(names, database);
+         ms += COPY_PAUSE_MS)
+        nanosleep(&(struct timespec){.tv_nsec = COPY_PAUSE_MS * 1000000L}, NULL);
     if (successor_has_all(names, database)) {
         explanation_set(&database->explanation,
                         "%s: now leads to a copy of the store, which has all that was "
@@ -338,13 +352,54 @@ static enum store_files give_way(struct sqlite_names *names, struct sqlite_room 
                         names->written);
         return STORE_FILES_IN_PLACE;
     }
+    /* A rescued file also keeps a service manager from starting the node on that copy. */
+    if (rescue_by_copy(room, names->written, names->written) == STORE_FILES_COPIED)
+        return STORE_FILES_COPIED;
     if (sqlite_names_are_lost(names))
-        return rescue_by_copy(room, names->written, names->written);
+        return STORE_FILES_STRANDED;
     explanation_set(&database->explanation,
                     "%s: now leads to a copy of the store that lacks acknowledged writes; to keep "
                     "them, put the directory of %s in its place before you start the node",
                     names->written, find_path(names, path) ? path : "the original");
     return STORE_FILES_LACKING;
+}
+
+/* Copies the bytes of the open database, which are those of its last checkpoint. */
+static bool copy_database(const struct sqlite_database *database, const char *store)
+{
+    char path[PATH_MAX + sizeof(RESCUED_ENDING)];
+    struct explanation ignored;
+    ssize_t count = -1;
+    off_t offset = 0;
+    int copy;
+
+    snprintf(path, sizeof(path), "%s" RESCUED_ENDING, store);
+    if (database->files->ops->make(database->files, path, &ignored) < 0)
+        return false;
+    copy = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    while (copy >= 0 && (count = sendfile(copy, database->pin, &offset, INT_MAX)) > 0)
+        ;
+    if (count == 0)
+        count = fsync(copy);
+    if (copy >= 0)
+        close(copy);
+    if (count < 0)
+        unlink(path);
+    return count == 0;
+}
+
+/* The log is short, and the database has lost its name too. */
+static void rescue_checkpoint(const struct sqlite_names *names, struct sqlite_database *database)
+{
+    char path[PATH_MAX];
+
+    explanation_set(&database->explanation,
+                    "%s: was deleted or replaced while in use, and its log was shortened; %s",
+                    names->given,
+                    find_path(names, path) && copy_database(database, path)
+                        ? "the writes up to the last checkpoint are in the file beside it that "
+                          "ends in " RESCUED_ENDING ", and the next start says how to restore that"
+                        : "nothing could be rescued, so restore a backup");
 }
 
 /* The events that are gone may have reached peers or programs. A start without the side file opens
@@ -395,11 +450,15 @@ static enum store_files find_state(struct sqlite_names *names, struct sqlite_roo
     bool is_lost = sqlite_names_are_lost(names);
     /* The look at the names has brought both sizes. */
     bool is_usual = !is_thorough && !is_lost && state == STORE_FILES_KEPT &&
-                    names->log.size >= database->lengths.log &&
+                    is_at_its_path(names) && names->log.size >= database->lengths.log &&
                     names->database.size >= database->lengths.database;
 
-    if (sqlite_database_check_lengths(database, is_usual ? CHECK_SEAM : CHECK_ALL) < 0)
+    if (sqlite_database_check_lengths(database, is_usual ? CHECK_SEAM : CHECK_ALL) < 0) {
+        if (database->lengths.state == LENGTHS_SHORT_LOG && !has_database(names) &&
+            !is_of_other_node(names, database))
+            rescue_checkpoint(names, database);
         return note_shortening(names, database);
+    }
     if (is_usual || names->is_given_up || database->failure == GOSSIP_ERR_DAMAGED)
         return state;
     if (is_superseded(names, database))

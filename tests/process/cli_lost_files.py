@@ -222,6 +222,17 @@ class ShorteningTest(Fixture):
             with self.subTest(case=case):
                 self.shorten(*case)
 
+    def test_a_deleted_database_is_rescued_without_its_emptied_log(self):
+        directory, node = self.started_again("n1")
+        node.process.send_signal(signal.SIGSTOP)
+        os.truncate(directory / LOG, 0)
+        os.unlink(directory / DATABASE)
+        node.process.send_signal(signal.SIGCONT)
+        self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        self.assertIn("gossip restore", gossip("node", "--dir", directory).err)
+        self.assertEqual(gossip("restore", "--dir", directory, directory / "store.db.rescued").code, OK)
+        self.assertIn("first", self.keys_after_start(str(directory)))
+
     def test_the_own_truncations_raise_no_alarm(self):
         directory = self.init()
         node = self.start(directory, "--store-max", "4MiB")
@@ -271,15 +282,13 @@ class MoveTest(Fixture):
             os.rename(directory, self.path("original"))
             if is_removed:
                 shutil.rmtree(self.path("original"))
-            else:
-                node.wait_line("event=directory-gone")
             os.symlink("copy", directory)
             with contextlib.suppress(OSError, http.client.HTTPException):
                 program.request("PUT", "/v1/value?key=late", b"v")
                 self.assertNotEqual(program.getresponse().status, 200)
         self.assertEqual(node.process.wait(PATIENCE), INPUT_OUTPUT)
         node.end()
-        self.assertEqual((directory / "store.db.rescued").exists(), is_written and is_removed)
+        self.assertEqual((directory / "store.db.rescued").exists(), is_written)
         return str(directory), node
 
     def test_a_whole_copy_needs_only_a_start(self):
@@ -291,9 +300,11 @@ class MoveTest(Fixture):
         self.assertTrue(self.follow_step(node))
         self.assertIn("second", self.keys_after_start(directory))
 
-    def test_an_original_that_is_left_is_named(self):
-        _, node = self.move(is_written=True, is_removed=False)
-        self.assertIn("original/store.db in its place", node.wait_line("event=failed"))
+    def test_no_start_hides_them_while_the_original_is_left(self):
+        directory, node = self.move(is_written=True, is_removed=False)
+        self.assertIn("gossip restore", gossip("node", "--dir", directory).err)
+        self.assertTrue(self.follow_step(node))
+        self.assertIn("second", self.keys_after_start(directory))
         self.assertIn("second", self.keys_after_start(self.path("original")))
 
 
