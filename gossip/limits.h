@@ -62,7 +62,8 @@ enum gossip_limit {
     GOSSIP_GAPS_MAX = 32,   /* Gaps of one run that a pull names. */
     GOSSIP_HASHES_MAX = 24, /* Hashes that one message asks for; as many fit a datagram. */
 
-    /* Held-back events (verified, their context not yet here) and unfinished runs. */
+    /* Held-back events (verified, their context not yet here) and unfinished runs: of each key, and
+       of all that no pull has asked for. */
     GOSSIP_PENDING_EVENTS = 4096,
     GOSSIP_PENDING_BYTES = 4194304,
     GOSSIP_RUNS_HELD = 256,

@@ -177,8 +177,8 @@ groups:
         annotations:
           description: The clock of this node was ahead and was set back.
       - alert: GossipWarning
-        expr: gossip_warning{warning=~"clock|other-cluster"} == 1
+        expr: gossip_warning{warning=~"clock|other-cluster|writes-wait"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          description: A clock is wrong, or nodes of another cluster call. gossip status names the step.
+          description: A clock is wrong, nodes of another cluster call, or a fork hides writes. gossip status names the step.

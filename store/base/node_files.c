@@ -225,7 +225,9 @@ int node_files_check(int directory, const char *path, struct complaint *complain
                              "%s has lost its " DIRECTORY_KEY
                              ", but the node has saved its data in " DIRECTORY_STORE RESCUED_ENDING
                              " there; put the key back and `gossip restore` that file, or rename "
-                             "the file to " DIRECTORY_STORE " and run `gossip recover --new-key`",
+                             "the file to " DIRECTORY_STORE
+                             " and run `gossip recover --new-key --name NAME --cluster KEYFILE` "
+                             "with the cluster's key",
                              path);
     if (node_files_are_shared(directory))
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
