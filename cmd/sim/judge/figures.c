@@ -5,6 +5,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/sim/script/wiring.h"
+#include "gossip/base/least.h"
 
 /* The network and the nodes at one point of the journal. */
 struct replay_state {
@@ -15,7 +16,15 @@ struct replay_state {
     struct node_set *reached; /* By event: nodes that its writer could reach; empty: not seen. */
     bool is_up[SCRIPT_NODES_MAX];
     struct node_set out; /* Nodes that have left or were evicted. They miss nothing. */
-    uint64_t started_ms[SCRIPT_NODES_MAX];
+    struct downtimes {
+        struct downtime {
+            uint64_t from_ms;
+            uint64_t to_ms;
+        } * items;
+        size_t count;
+        size_t capacity;
+        uint64_t ended_ms; /* When the next one began. */
+    } downtimes[SCRIPT_NODES_MAX];
     struct event_set given[SCRIPT_NODES_MAX]; /* Events already counted as delivered there. */
     struct event_set shown[SCRIPT_NODES_MAX];
     uint64_t shown_count[SCRIPT_NODES_MAX];
@@ -121,16 +130,30 @@ static void settle_heal(struct replay_state *state, uint64_t time_ms)
     state->is_healing = false;
 }
 
-/* Counts the first time that a node shows another node's event; restored files show it again. For a
- * node that was down when the event was published, the latency counts from its start. */
+static uint64_t downtime_since(const struct downtimes *downtimes, uint64_t since_ms)
+{
+    uint64_t ms = 0;
+
+    for (size_t i = downtimes->count; i-- > 0 && downtimes->items[i].to_ms > since_ms;)
+        ms += downtimes->items[i].to_ms - most(downtimes->items[i].from_ms, since_ms);
+    return ms;
+}
+
+static void end_downtime(struct downtimes *downtimes, uint64_t time_ms)
+{
+    *ROOM_ADD(downtimes->items, downtimes->count, downtimes->capacity) =
+        (struct downtime){downtimes->ended_ms, time_ms};
+}
+
+/* Counts the first time that a node shows another node's event; restored files show it again. The
+ * latency leaves out the times in which that node was down. */
 static void see_delivery(struct replay_state *state, const struct journal_entry *entry)
 {
     unsigned node = entry->node;
     uint64_t since_ms = state->journal->events[entry->event].time_ms;
     uint64_t ms;
 
-    if (since_ms < state->started_ms[node])
-        since_ms = state->started_ms[node];
+    since_ms += downtime_since(&state->downtimes[node], since_ms);
     ms = entry->time_ms > since_ms ? entry->time_ms - since_ms : 0;
     event_set_add(&state->given[node], entry->event);
     state->figures->deliveries++;
@@ -244,8 +267,9 @@ static void see(struct replay_state *state, const struct journal_entry *entry)
         see_done(state, entry);
         break;
     case JOURNAL_STARTED:
+        if (!state->is_up[entry->node])
+            end_downtime(&state->downtimes[entry->node], entry->time_ms);
         state->is_up[entry->node] = true;
-        state->started_ms[entry->node] = entry->time_ms;
         look(state, entry->node, entry->time_ms);
         stir(state, entry->time_ms);
         break;
@@ -254,6 +278,8 @@ static void see(struct replay_state *state, const struct journal_entry *entry)
         break;
     case JOURNAL_ENDED:
         end_gap(state, entry->node, entry->time_ms);
+        if (state->is_up[entry->node])
+            state->downtimes[entry->node].ended_ms = entry->time_ms;
         state->is_up[entry->node] = false;
         break;
     case JOURNAL_TRAFFIC:
@@ -325,6 +351,7 @@ static uint64_t *take(const struct journal *journal, const struct script *script
         }
         event_set_clear(&state->shown[i]);
         event_set_clear(&state->given[i]);
+        free(state->downtimes[i].items);
     }
     for (enum latency_group i = 0; i < LATENCY_GROUPS; i++)
         sum_up(state, i);
