@@ -9,7 +9,7 @@
 
 enum {
     /* How long we believe a node that says it hears a silent peer. We ask again at least every
-     * GOSSIP_HELLO_MAX_MS (greet.c), but the node that we ask then may not hear the peer. */
+     * GOSSIP_HELLO_MAX_MS (addresses.c), but the node that we ask then may not hear the peer. */
     VOUCH_MS = 4 * GOSSIP_HELLO_MAX_MS,
 };
 

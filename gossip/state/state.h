@@ -50,6 +50,7 @@ struct lasting {
     bool has_waited;                /* The wait for peers after the start is over. */
     enum supply supply;             /* As of the last batch that was saved. */
     enum floor_reason floor_reason; /* Why the last floor was taken. */
+    struct bucket seeks;            /* The allowance of hellos that seek lost members. */
     /* How far raise_apply_lists() has come, since floor_marks.taken has been this. */
     struct applied {
         uint64_t taken;
@@ -133,6 +134,9 @@ struct dialer {
     uint64_t call_ms;    /* When the next of these rounds may go. */
     size_t next_called;  /* The target with which that round begins. */
     uint64_t turn_ms;    /* A slow line has room for the next meeting then. */
+    uint64_t seek_ms;    /* When our side seeks a lost member next; 0: none is lost. */
+    uint64_t turn;       /* Our shares of those seeks add up here, until one is ours. */
+    uint64_t trip_ms;    /* The shortest time from a hello to its welcome; 0: none has come. */
 };
 
 /* The beacons that we have answered: beacons.c. */

@@ -13,6 +13,7 @@ enum {
     /* Hellos to one address that may wait for their welcome. On a slow path the welcome comes
      * late. */
     HELLOS_KEPT = 16,
+    SEEKS_KEPT = 4, /* They have their own ring, so that they push no other hello out. */
 };
 
 /* An address that we say hello to. */
@@ -32,11 +33,12 @@ struct target {
         bool waiting; /* For its welcome. */
         uint8_t nonce[GOSSIP_NONCE_SIZE];
         uint64_t sent_ms;
-    } hellos[HELLOS_KEPT]; /* The last ones, in a ring. */
-    unsigned sent;         /* Hellos sent so far. */
-    unsigned tries;        /* Hellos since the last sign of life from there. */
-    uint64_t due_ms;       /* When the next hello may go. */
-    uint64_t interval_ms;  /* From that hello to the next; it grows each time. */
+    } hellos[HELLOS_KEPT + SEEKS_KEPT]; /* The last ones, in two rings. */
+    unsigned seeks;       /* Hellos that have sought it; the counts below leave them out. */
+    unsigned sent;        /* Hellos sent so far. */
+    unsigned tries;       /* Hellos since the last sign of life from there. */
+    uint64_t due_ms;      /* When the next hello may go. */
+    uint64_t interval_ms; /* From that hello to the next; it grows each time. */
 };
 
 /* The target at address, or NULL; lent until a target is added or removed. */

@@ -516,7 +516,8 @@ static void cut_in_half(struct story *story)
     story_tells(story->world, 0, "news");
     world_run(story->world, STORY_MINUTE_MS);
     assert_in_range(wire.vain, 0, HALF);
-    assert_in_range(wire.greetings, 1, 5 * 2 * HALF * HALF); /* After 1, 3, 7, 15 and 31 s. */
+    /* After 1, 3, 7, 15 and 31 s; and each side seeks the other once a second. */
+    assert_in_range(wire.greetings, 1, 5 * 2 * HALF * HALF + 2 * 60);
     end(story);
 }
 

@@ -251,7 +251,7 @@ FIELD_OWNERS = {
     "sync/recovery/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason", "floor.giver"],
     "sync/progress/catch_up": ["goals", "goal", "lasting.marks"],
     "sync/contact/greet": ["greeter"],
-    "sync/contact/dialer": ["dialer", "target", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
+    "sync/contact/dialer": ["dialer", "lasting.seeks", "target", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
     "sync/contact/liveness": ["hearing", "presence.has_sought", "presence.quiet_ms", "presence.silent_ms",
                               "presence.goodbye_ms", "presence.vain_tests", "presence.tested_ms"],
     "sync/send/pages": ["gossip_node.pages"],

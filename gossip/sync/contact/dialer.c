@@ -29,20 +29,36 @@ enum {
      * that, all such members share about one hello every TURN_MS. */
     EAGER_HELLOS = 7,
     TURN_MS = 20000,
+    /* The pause between two seeks is this part of the age of the loss, and at least a period. */
+    SEEK_AGE_PART = 300,
+    /* A quarter of what a receiver checks, and a tenth of any line that does not count as slow. */
+    SEEK_PAUSE_LEAST_MS = 4 * 1000 / GOSSIP_HELLOS_PER_SECOND,
+    SEEK_LINE_PART = 10,
+    /* What a hello and a digest of roots take of a line, with the headers of IPv6. */
+    HELLO_BYTES = GOSSIP_HELLO_SIZE + 48,
+    DIGEST_BYTES = 200,
+    /* The allowance of seeks. With the default period, that is 3,464 hellos or 1.94 MB in a day. */
+    SEEKS_AT_ONCE = 1500,
+    PERIODS_OF_SEEK = 44,
+    WHOLE_TURN = 1 << 20,
 };
 
 static const struct rate of_wakes = {1, 30000, 4};
 
-static int send_hello(struct gossip_node *node, struct target *target,
-                      const struct keyring_entry *entry)
+static int send_as(struct gossip_node *node, const struct target *target, struct sent_hello *hello,
+                   const struct keyring_entry *entry)
 {
-    struct sent_hello *hello = &target->hellos[target->sent++ % HELLOS_KEPT];
-
     random_bytes(&node->random, hello->nonce, sizeof(hello->nonce));
     hello->waiting = true;
     hello->sent_ms = node->now_ms;
     return authentication_send_greeting(node, entry, &(struct wire_hello){.nonce = hello->nonce},
                                         NULL, &target->address);
+}
+
+static int send_hello(struct gossip_node *node, struct target *target,
+                      const struct keyring_entry *entry)
+{
+    return send_as(node, target, &target->hellos[target->sent++ % HELLOS_KEPT], entry);
 }
 
 /* ---- What sets the pace of an address. ---- */
@@ -203,8 +219,11 @@ void dialer_note_answered(struct gossip_node *node, struct target *target, uint3
     target_set_peer(&node->peers, target, peer);
 }
 
-void dialer_note_welcome(struct gossip_node *node, struct target *target, uint32_t peer)
+void dialer_note_welcome(struct gossip_node *node, struct target *target, uint32_t peer,
+                         uint64_t sent_ms)
 {
+    if (node->dialer.trip_ms == 0 || node->now_ms - sent_ms < node->dialer.trip_ms)
+        node->dialer.trip_ms = most(node->now_ms - sent_ms, 1);
     target->is_self = false;
     target->is_foreign = false;
     target->tries = 0;
@@ -237,6 +256,138 @@ void dialer_note_foreign(struct gossip_node *node, const struct gossip_address *
 
     if (target != NULL)
         target->is_foreign = true;
+}
+
+/* ---- Seeking lost members. ---- */
+
+static bool is_lost(const struct gossip_node *node, const struct peer *peer)
+{
+    return !presence_is_heard(node, peer) && !presence_has_stopped(node, peer) &&
+           peer->end == NULL && !peer->has_left && !absence_is_over_limit(node, peer);
+}
+
+/* This node, and the peers that it hears. */
+static uint64_t count_side(const struct gossip_node *node)
+{
+    uint64_t count = 1;
+
+    for (size_t i = 0; i < node->peers.met_count; i++)
+        count += node->peers.items[node->peers.met[i]]->state == GOSSIP_PEER_ALIVE;
+    return count;
+}
+
+static bool misses_somebody(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        if (is_lost(node, node->peers.items[node->peers.current[i]]))
+            return true;
+    }
+    return count_side(node) == 1;
+}
+
+static bool keeps_pace(const struct gossip_node *node)
+{
+    return (node->lasting.without & WITHOUT_SLOWDOWN) != 0 || node->options.probe_ms != 0;
+}
+
+/* The pause between two seeks of our side, if only target were lost; 0: it is not sought. */
+static uint64_t seek_pause(const struct gossip_node *node, const struct target *target)
+{
+    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
+    uint64_t lost_ms = most(node->lasting.start.ms, peer == NULL ? 0 : peer->presence.silent_ms);
+    uint64_t pause_ms = (node->now_ms - lost_ms) / SEEK_AGE_PART;
+
+    if (!(target->kept || target->configured) || target->is_self || target->is_foreign)
+        return 0;
+    /* The first two hellos after a start are only a period apart. */
+    if (target->tries < (peer != NULL && peer->state == GOSSIP_PEER_SILENT ? 1 : 2))
+        return 0;
+    if (peer != NULL ? !is_lost(node, peer) : !misses_somebody(node))
+        return 0;
+    if (keeps_pace(node))
+        pause_ms = (node->lasting.without & WITHOUT_SLOWDOWN) != 0
+                       ? 0
+                       : least(pause_ms, node->options.probe_ms);
+    pause_ms = most(pause_ms, most(node->options.period_ms, SEEK_PAUSE_LEAST_MS));
+    return pause_ms < GOSSIP_HELLO_MAX_MS ? pause_ms : 0;
+}
+
+/* The least pause between our own seeks. A node with few peers has not gauged its line. But a hello
+ * takes longer there than a digest does, and a digest takes at most its round trip. */
+static uint64_t line_pause(const struct gossip_node *node)
+{
+    uint64_t trip_ms = uplink_trip_ms(node);
+    uint64_t longer_ms = node->dialer.trip_ms - least(node->dialer.trip_ms, trip_ms);
+    uint64_t hello_ms = least(longer_ms * HELLO_BYTES / (HELLO_BYTES - DIGEST_BYTES),
+                              trip_ms * HELLO_BYTES / DIGEST_BYTES);
+
+    return most(SEEK_LINE_PART * most(hello_ms, uplink_slow_ms(node, HELLO_BYTES)), 2 * trip_ms);
+}
+
+/* Draws a lost target, a fresh loss more often than an old one. The joins get half of the draws,
+ * since all others may be behind NATs. Returns NULL while peers may still say that they hear it. */
+static struct target *draw_lost(struct gossip_node *node)
+{
+    struct target *drawn[2] = {NULL, NULL};
+    uint64_t sums[2] = {0, 0};
+    uint64_t tops[2] = {0, 0};
+
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        struct target *target = &node->peers.targets[i];
+        uint64_t pause_ms = seek_pause(node, target);
+        size_t kind = target->configured;
+
+        if (pause_ms == 0 ||
+            (target->peer != NO_PEER && presence_is_pending(node->peers.items[target->peer])))
+            continue;
+        tops[kind] = most(tops[kind], WHOLE_TURN / pause_ms);
+        sums[kind] += WHOLE_TURN / pause_ms;
+        if (random_below(&node->random, sums[kind]) < WHOLE_TURN / pause_ms)
+            drawn[kind] = target;
+    }
+    return drawn[tops[1] > 0 && random_below(&node->random, tops[0] + tops[1]) < tops[1]];
+}
+
+static void begin_seeking(struct gossip_node *node, const struct target *target)
+{
+    struct dialer *dialer = &node->dialer;
+    uint64_t pause_ms = seek_pause(node, target);
+
+    if (pause_ms == 0)
+        return;
+    if (dialer->seek_ms == 0)
+        dialer->turn = random_below(&node->random, WHOLE_TURN);
+    if (dialer->seek_ms == 0 || dialer->seek_ms > node->now_ms + 2 * pause_ms)
+        dialer->seek_ms = node->now_ms + pause_ms;
+}
+
+static int seek(struct gossip_node *node)
+{
+    const struct rate allowance = {1, node_periods(node, PERIODS_OF_SEEK), SEEKS_AT_ONCE};
+    struct dialer *dialer = &node->dialer;
+    uint64_t pause_ms = UINT64_MAX;
+    struct target *target;
+
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        uint64_t its_ms = seek_pause(node, &node->peers.targets[i]);
+
+        pause_ms = its_ms == 0 ? pause_ms : least(pause_ms, its_ms);
+    }
+    dialer->seek_ms = 0;
+    if (pause_ms == UINT64_MAX)
+        return GOSSIP_OK;
+    dialer->seek_ms = node->now_ms + pace_jitter(node, pause_ms);
+    dialer->turn += WHOLE_TURN * pause_ms / most(pause_ms * count_side(node), line_pause(node));
+    if (dialer->turn < WHOLE_TURN)
+        return GOSSIP_OK;
+    dialer->turn -= WHOLE_TURN;
+    target = draw_lost(node);
+    if (target == NULL ||
+        (!keeps_pace(node) && !bucket_take_one(&node->lasting.seeks, &allowance, node->now_ms)))
+        return GOSSIP_OK;
+    target->seeks++;
+    return send_as(node, target, &target->hellos[HELLOS_KEPT + target->seeks % SEEKS_KEPT],
+                   authentication_choose(node, target->seeks));
 }
 
 /* ---- The hellos that are due. ---- */
@@ -285,6 +436,7 @@ static int hello_due(struct gossip_node *node, struct target *target)
         return error;
     target->once = NULL;
     target->tries += !is_spared;
+    begin_seeking(node, target);
     target->due_ms =
         node->now_ms + pace_jitter(node, most(target->interval_ms, 4 * uplink_trip_ms(node)));
     target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
@@ -381,22 +533,13 @@ static bool is_worth_waking(const struct gossip_node *node, const struct target 
                              absent_at(node, target) == NULL));
 }
 
-static bool hears_nobody(const struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.met_count; i++) {
-        if (node->peers.items[node->peers.met[i]]->state == GOSSIP_PEER_ALIVE)
-            return false;
-    }
-    return true;
-}
-
 /* A node that is cut off sends nothing else, so its writes may cause hellos more often. */
 static bool may_wake(struct gossip_node *node)
 {
     if (bucket_take_one(&node->dialer.wakes, &of_wakes, node->now_ms))
         return true;
     node->dialer.wake_ms = node->now_ms + node_periods(node, WAKE_PERIODS);
-    return hears_nobody(node);
+    return count_side(node) == 1;
 }
 
 void dialer_wake(struct gossip_node *node)
@@ -488,13 +631,16 @@ int dialer_time(struct gossip_node *node)
         if (error < 0)
             return error;
     }
-    return GOSSIP_OK;
+    return node->dialer.seek_ms != 0 && node->dialer.seek_ms <= node->now_ms ? seek(node)
+                                                                             : GOSSIP_OK;
 }
 
 uint64_t dialer_deadline(const struct gossip_node *node)
 {
     uint64_t due_ms = node->peers.target_due_ms;
 
+    if (node->dialer.seek_ms != 0)
+        due_ms = least(due_ms, node->dialer.seek_ms);
     return node->dialer.calls > 0 ? least(due_ms, node->dialer.call_ms) : due_ms;
 }
 

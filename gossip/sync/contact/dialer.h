@@ -1,6 +1,15 @@
 /*
  * When hellos go, and to which addresses. greet.h has what they prove. Hellos to an address that
  * does not answer slow down, from one a period to one a minute.
+ *
+ * So the two sides of a partition could stay apart for a minute after it has ended. That is why a
+ * node also seeks the members that are lost: no peer hears them, and they have not said goodbye.
+ *
+ *   1. The nodes of one side together send one more hello in each period, to one lost member.
+ *   2. That pause grows with the age of the loss. Seeking ends once it is a minute.
+ *   3. Seeks take at most a tenth of a narrow line, and have a daily allowance.
+ *   4. A node that was told to keep a pace, by WITHOUT_SLOWDOWN or probe_ms, keeps that one.
+ *   5. A seek never changes when the usual hellos go.
  */
 #ifndef GOSSIP_DIALER_H
 #define GOSSIP_DIALER_H
@@ -60,8 +69,10 @@ uint64_t dialer_call(struct gossip_node *node);
  * although it is no join. NOMEM. */
 int dialer_note_proven(struct gossip_node *node, const struct peer *peer, bool *ret_is_found);
 
-/* The peer at target has answered: with a welcome from there, or at another of its addresses. */
-void dialer_note_welcome(struct gossip_node *node, struct target *target, uint32_t peer);
+/* The peer at target has answered: with a welcome to our hello of sent_ms, or at another of its
+ * addresses. */
+void dialer_note_welcome(struct gossip_node *node, struct target *target, uint32_t peer,
+                         uint64_t sent_ms);
 void dialer_note_answered(struct gossip_node *node, struct target *target, uint32_t peer);
 
 int dialer_note_silent(struct gossip_node *node, const struct peer *peer); /* NOMEM. */

@@ -211,7 +211,7 @@ static struct sent_hello *hello_by_nonce(struct gossip_node *node, const uint8_t
     for (size_t i = 0; i < node->peers.target_count; i++) {
         struct target *target = &node->peers.targets[i];
 
-        for (size_t j = 0; j < HELLOS_KEPT; j++) {
+        for (size_t j = 0; j < HELLOS_KEPT + SEEKS_KEPT; j++) {
             struct sent_hello *hello = &target->hellos[j];
 
             if (hello->waiting && gossip_equal(hello->nonce, nonce, GOSSIP_NONCE_SIZE)) {
@@ -516,7 +516,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
         hello->sent_ms < peer->presence.goodbye_ms)
         return GOSSIP_DATAGRAM_REPLAYED;
     hello->waiting = false;
-    dialer_note_welcome(node, target, number);
+    dialer_note_welcome(node, target, number, hello->sent_ms);
     if (note_greeting(node, peer, DATAGRAM_WELCOME, greeting) < 0)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     symptoms_note_process(node, peer, greeting->message.boot_id, &datagram->address,
