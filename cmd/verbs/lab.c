@@ -35,6 +35,7 @@ enum {
     ROW_X_LABEL,
     ROW_Y_LABEL,
     ROW_X_SCALE,
+    ROW_Y_SCALE,
     ROW_CURVE,
     ROW_JOBS,
     ROW_JUNIT,
@@ -56,7 +57,7 @@ enum {
 /* Each of these asks for a figure. With --set and --seeds, they can stand in a script. */
 #define FIGURE_OPTIONS                                                                             \
     (OPTION(PLOT) | OPTION(TITLE) | OPTION(X_LABEL) | OPTION(Y_LABEL) | OPTION(X_SCALE) |          \
-     OPTION(CURVE))
+     OPTION(Y_SCALE) | OPTION(CURVE))
 
 struct lab {
     struct command_line *line;
@@ -331,7 +332,7 @@ static void read_figure_line(struct lab *lab, char *words, uint64_t typed, size_
     if (!(row & (FIGURE_OPTIONS | OPTION(SET) | OPTION(SEEDS))))
         command_line_refuse(line,
                             "found \"%s\", expected --set, --seeds, --plot, --title, --x-label, "
-                            "--y-label, --x-scale or --curve, a blank and its value",
+                            "--y-label, --x-scale, --y-scale or --curve, a blank and its value",
                             words);
     else if (row == OPTION(SET))
         read_figure_set(lab, set_count);
@@ -582,10 +583,9 @@ static void check_form(struct lab *lab, enum form form, int count)
 
     if (count < forms[form].minimum || count > forms[form].maximum)
         command_line_refuse(lab->line, "%s takes %s", forms[form].word, forms[form].takes);
-    else if (form == FORM_RUN && lab->wish.place != &stage_sim &&
-             (lab->is_many || lab->wish.is_shrinking))
-        command_line_refuse(lab->line, "--seeds and --shrink are for --on sim, where a seed does "
-                                       "the same again");
+    else if (form == FORM_RUN && lab->wish.place != &stage_sim && lab->wish.is_shrinking)
+        command_line_refuse(lab->line,
+                            "--shrink is for --on sim, where a seed does the same again");
     else if (form == FORM_RUN && lab->wish.is_csv && lab->line->json)
         command_line_refuse(lab->line, "take --csv or --json, not both");
     else if (form == FORM_RUN && lab->wish.is_csv && count > 1)
@@ -666,7 +666,8 @@ static const struct command_option lab_options[] = {
     [ROW_SEEDS] = {.name = "seeds",
                    .read = read_seeds,
                    .value = "A..B",
-                   .text = "play it with each of these seeds, and sum up"},
+                   .text = "play it with each of these seeds, and sum up; real processes repeat "
+                           "it, one run at a time"},
     [ROW_SET] = {.name = "set",
                  .repeats = true,
                  .read = read_set,
@@ -715,6 +716,13 @@ static const struct command_option lab_options[] = {
                      .offers = OFFER_WORDS,
                      .words = "linear log",
                      .text = "linear or log (default: the one that makes the line straighter)"},
+    [ROW_Y_SCALE] = {.name = "y-scale",
+                     OPTION_BY(read_scale, struct lab, wish.figure.y_scale),
+                     .since = 8,
+                     .value = "SCALE",
+                     .offers = OFFER_WORDS,
+                     .words = "linear log",
+                     .text = "linear or log (default linear)"},
     [ROW_CURVE] = {.name = "curve",
                    .repeats = true,
                    OPTION_BY(read_curve, struct lab, wish.figure),
@@ -823,7 +831,8 @@ const struct command command_lab = {
         "127.77.1.1, 127.77.1.2 and so on. On netns each is in a network namespace, and the\n"
         "kernel cuts the links; this needs ip, nft, and on some systems root.\n"
         "\n"
-        "The options of a figure are --plot, --title, --x-label, --y-label, --x-scale and "
+        "The options of a figure are --plot, --title, --x-label, --y-label, --x-scale, --y-scale "
+        "and "
         "--curve.\n"
         "\n"
         "new writes a ready script to a file (NAME.lab; - is standard output), to start from.\n"

@@ -209,7 +209,7 @@ class LocalTest(LabTest):
             _, err = self.lab("run", self.write("nodes 2\n" + statement + "\n"), "--on", "local",
                               code=DAMAGED)
             self.assertRegex(err, r"^gossip: lab: x.lab:\d: found .*--on sim\n$")
-        self.lab("run", "split", "--on", "local", "--seeds", "1..2", code=USAGE)
+        self.lab("run", "split", "--on", "local", "--shrink", code=USAGE)
         self.assertFalse(os.path.exists(os.path.join(self.place, "gossip-lab")))
 
     def test_interrupted(self):

@@ -75,6 +75,25 @@ class SweepTest(labs.LabTest):
         self.lab(*sweep, "--title", "", "--x-label", "", "--y-label", "")
         self.assertNotRegex(self.labels(), "Longest|delay|sim")
 
+    def test_logarithmic_y_axis(self):
+        script = self.write("nodes 2\nat 5s link latency ${delay}ms\npublish n1\nat 9s expect no-loss\n")
+        out, _ = self.lab("run", script, "--set", "delay=0,9,99,999", "--plot", "max_ms", "--y-scale", "log",
+                          "--curve", "delay")
+        self.assertIn("--y-scale log", out)
+        self.assertLessEqual({"0", "1", "10", "100", "1000", "Longest latency (ms), logarithmic"},
+                             set(self.labels().splitlines()))
+        _, ten, hundred, thousand = map(float, re.findall(r'class="run" \S+ cy="(.*?)"', self.read("figure.svg")))
+        self.assertAlmostEqual((ten - hundred) / (hundred - thousand), 1, delta=0.01)
+        self.lab("run", script, "--set", "delay=1,2", "--plot", "passed", "--y-scale", "log")
+        self.assertNotRegex(self.read("figure.svg"), "nan|inf")
+
+    def test_real_processes_repeat(self):
+        script = self.write("nodes $n\nperiod 100ms\npublish n1\nexpect converged within 30s\n")
+        self.lab("run", script, "--on", "local", "--set", "n=2,3", "--seeds", "1..2")
+        self.assertEqual([(row["seed"], row["deliveries"]) for row in self.rows()],
+                         [("1", "1"), ("2", "1"), ("1", "2"), ("2", "2")])
+        self.assertIn("2 passed", self.lab("run", script, "--on", "local", "--set", "n=2", "--seeds", "1..2")[0])
+
     def test_share_of_failures(self):
         out, _ = self.lab("run", self.write("nodes $n\nkill any 1\nexpect converged n1\n"), "--set", "n=1,2",
                           "--seeds", "1..4", "--plot", "passed", code=NO)

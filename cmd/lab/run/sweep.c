@@ -383,6 +383,7 @@ void sweep_print_options(const struct sweep_figure *figure, struct text *ret_tex
     print_option("x-label", figure->x_label, ret_text);
     print_option("y-label", figure->y_label, ret_text);
     print_option("x-scale", scales[figure->x_scale], ret_text);
+    print_option("y-scale", scales[figure->y_scale], ret_text);
     for (size_t i = 0; i < figure->curve_count; i++)
         print_option("curve", figure->curves[i], ret_text);
 }
@@ -410,6 +411,7 @@ static void write_chart(const struct sweep *sweep, size_t axis, struct chart cha
     chart.series_count = series_count > 1 ? series_count : 0;
     chart.points = points;
     chart.point_count = sweep->count;
+    chart.y_scale = sweep->figure->y_scale;
     chart_write(&chart, text);
     for (size_t i = 0; i < series_count; i++)
         free(series[i]);

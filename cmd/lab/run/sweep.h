@@ -20,6 +20,7 @@ struct sweep_figure {
     const char *x_label;
     const char *y_label;
     enum chart_scale x_scale;
+    enum chart_scale y_scale;
     const char *curves[CHART_CURVES_MAX]; /* "FORMULA" or "NAME: FORMULA". */
     size_t curve_count;
 };

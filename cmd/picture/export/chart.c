@@ -13,6 +13,8 @@ enum { WIDTH = 640, MARGIN = 14, LEFT = 76, RIGHT = WIDTH - MARGIN, PLOT_HEIGHT 
 
 enum { CURVE_STEPS = 120, NEVER_HEIGHT = 26 };
 
+#define ZERO_BELOW 1e-9 /* Less is an error of rounding. */
+
 /* The lines of a group: quartiles and median, or the share of failures within its interval. */
 enum level { LEVEL_LOW = -1, LEVEL_MIDDLE, LEVEL_HIGH };
 
@@ -43,7 +45,9 @@ struct plot {
     size_t group_count;
     const char *unit;       /* Of the vertical axis. */
     double worth;           /* Of that unit, in those of the points. */
-    double low, high, step; /* In that unit. */
+    double low, high, step; /* In that unit; on a logarithmic axis, its powers of ten. */
+    double smallest;        /* Of the values above 0; 0: there is none. */
+    bool has_zero;
 };
 
 static const char *colour_of(size_t series)
@@ -193,6 +197,9 @@ static void include_value(struct plot *plot, double value)
     if (isfinite(value)) {
         plot->low = fmin(plot->low, value);
         plot->high = fmax(plot->high, value);
+        plot->has_zero |= value < ZERO_BELOW;
+        if (value >= ZERO_BELOW && (plot->smallest == 0 || value < plot->smallest))
+            plot->smallest = value;
     }
 }
 
@@ -214,15 +221,30 @@ static void choose_unit(struct plot *plot)
     plot->worth = plot->high < 600000 ? 1000 : 60000;
 }
 
-/* The axis always includes zero. */
+static bool has_powers(const struct plot *plot)
+{
+    return plot->chart->y_scale == CHART_LOGARITHMIC;
+}
+
+static void scale_powers(struct plot *plot)
+{
+    plot->low =
+        floor(log10(fmin(plot->smallest > 0 ? plot->smallest : 1, plot->high) / plot->worth));
+    plot->high = fmax(plot->low + 1, ceil(log10(plot->high / plot->worth)));
+    plot->step = ceil((plot->high - plot->low) / 10);
+    plot->low = floor(plot->low / plot->step) * plot->step;
+    plot->high = ceil(plot->high / plot->step) * plot->step;
+}
+
+/* A linear axis always includes zero. */
 static void scale_values(struct plot *plot)
 {
     const struct chart *chart = plot->chart;
 
     for (const struct group *group = plot->groups; group < plot->groups + plot->group_count;
          group++) {
-        if (chart->shows_failures)
-            include_value(plot, failed_percent(group, LEVEL_HIGH));
+        for (enum level level = LEVEL_LOW; level <= LEVEL_HIGH; level++)
+            include_value(plot, (chart->shows_failures ? failed_percent : level_of)(group, level));
         for (size_t i = 0; i < group->count && !chart->shows_failures; i++)
             include_value(plot, group->samples[i].point.value);
     }
@@ -233,6 +255,10 @@ static void scale_values(struct plot *plot)
     plot->low = fmax(plot->low, -1e18);
     plot->high = plot->high - plot->low < 1e-9 ? 1 : fmin(plot->high, 1e18);
     choose_unit(plot);
+    if (has_powers(plot)) {
+        scale_powers(plot);
+        return;
+    }
     plot->step = svg_round_step((plot->high - plot->low) / plot->worth / 7);
     if (has_only_counts(chart))
         plot->step = fmax(1, plot->step);
@@ -244,6 +270,11 @@ static double y_of(const struct plot *plot, double value)
 {
     if (isinf(value) && value > 0 && plot->never_height > 0)
         return plot->top - plot->never_height;
+    if (has_powers(plot) && value < ZERO_BELOW)
+        return plot->top + PLOT_HEIGHT;
+    if (has_powers(plot))
+        return plot->top + (PLOT_HEIGHT - plot->has_zero * NEVER_HEIGHT) *
+                               (plot->high - log10(value / plot->worth)) / (plot->high - plot->low);
     return plot->top + PLOT_HEIGHT * (plot->high - value / plot->worth) / (plot->high - plot->low);
 }
 
@@ -308,19 +339,36 @@ static void draw_axis_name(struct text *text, double length, const char *name, c
     text_clear(&label);
 }
 
+static void draw_y_tick(const struct plot *plot, double value, bool millions)
+{
+    double y = y_of(plot, value * plot->worth);
+    char label[32];
+
+    snprintf(label, sizeof(label), "%g%s", millions ? value / 1e6 : value, millions ? " M" : "");
+    svg_line(plot->text, LEFT, y, RIGHT, y, value == 0 ? SVG_SOFT : SVG_GRID, 1);
+    svg_label(plot->text, LEFT - 7, y + 4, (struct svg_font){12, SVG_SOFT, SVG_END}, label);
+}
+
+/* An axis of few powers also has ticks at 2 and 5. */
+static void draw_power(const struct plot *plot, double power)
+{
+    draw_y_tick(plot, pow(10, power), power >= 6);
+    if (power < plot->high && plot->high - plot->low <= 3) {
+        draw_y_tick(plot, 2 * pow(10, power), power >= 6);
+        draw_y_tick(plot, 5 * pow(10, power), power >= 6);
+    }
+}
+
 static void draw_y_axis(const struct plot *plot)
 {
     for (long i = lround(plot->low / plot->step); i <= lround(plot->high / plot->step); i++) {
-        double value = (double)i * plot->step;
-        double y = y_of(plot, value * plot->worth);
-        bool millions = plot->high >= 1e6 && i != 0;
-        char label[32];
-
-        snprintf(label, sizeof(label), "%g%s", millions ? value / 1e6 : value,
-                 millions ? " M" : "");
-        svg_line(plot->text, LEFT, y, RIGHT, y, i == 0 ? SVG_SOFT : SVG_GRID, 1);
-        svg_label(plot->text, LEFT - 7, y + 4, (struct svg_font){12, SVG_SOFT, SVG_END}, label);
+        if (has_powers(plot))
+            draw_power(plot, (double)i * plot->step);
+        else
+            draw_y_tick(plot, (double)i * plot->step, plot->high >= 1e6 && i != 0);
     }
+    if (has_powers(plot) && plot->has_zero)
+        draw_y_tick(plot, 0, false);
     if (plot->never_height > 0) {
         double y = y_of(plot, INFINITY);
 
@@ -329,7 +377,7 @@ static void draw_y_axis(const struct plot *plot)
     }
     text_print(plot->text, "<g transform=\"translate(22 %.1f) rotate(-90)\">\n",
                plot->top + PLOT_HEIGHT / 2.0);
-    draw_axis_name(plot->text, PLOT_HEIGHT + 30, plot->chart->y_name, plot->unit, false);
+    draw_axis_name(plot->text, PLOT_HEIGHT + 30, plot->chart->y_name, plot->unit, has_powers(plot));
     text_add(plot->text, "</g>\n");
 }
 

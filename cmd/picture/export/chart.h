@@ -40,6 +40,8 @@ struct chart {
     const char *y_name;
     const char *y_unit; /* "ms" becomes s or min where the values are large. */
     enum chart_scale x_scale;
+    enum chart_scale
+        y_scale;         /* A logarithmic one has a row for 0 below it, if a value needs that. */
     bool shows_failures; /* In place of the values: the share of failed runs, in percent. */
     const struct chart_column *columns;
     size_t column_count;
