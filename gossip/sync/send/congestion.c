@@ -26,6 +26,8 @@ enum {
     CROWDED_PART = 8,
     /* But at least this many bytes must be lost, about three datagrams. */
     CROWDED_LEAST = 3 * 1000,
+    IDLE_MS = 5000,
+    PLATEAU_ROUNDS = 6,
     WHOLE = 1024,
     CHANCE_MOST = WHOLE / 2,
     CHANCE_BLINDING = WHOLE / 16,
@@ -125,6 +127,28 @@ static void grow(struct congestion *congestion, const struct congestion_round *r
     congestion->caution -= congestion->caution > 0;
 }
 
+/* Learns that the route has become longer. While the flow has had little to send, exchanges show
+ * that. During a transfer, a delay that a smaller window does not move is no queue of ours. */
+static void raise_base(struct congestion *congestion, const struct congestion_round *round)
+{
+    struct plateau *plateau = &congestion->plateau;
+
+    if (congestion->acked_ms - congestion->full_ms > IDLE_MS)
+        congestion->base_ms = most(congestion->base_ms, least(round->rtt_ms, congestion->near_ms));
+    if (round->was_full)
+        congestion->full_ms = congestion->acked_ms;
+    if (round->rtt_ms + QUEUE_SEEN_MS <= plateau->rtt_ms ||
+        round->rtt_ms >= plateau->rtt_ms + QUEUE_SEEN_MS)
+        *plateau = (struct plateau){.rtt_ms = round->rtt_ms};
+    plateau->window = most(plateau->window, congestion->window);
+    if (++plateau->rounds >= PLATEAU_ROUNDS && congestion->window <= plateau->window * 3 / 4 &&
+        round->rtt_ms >= congestion->base_ms + 2 * QUEUE_SEEN_MS) {
+        congestion->base_ms = round->rtt_ms;
+        congestion->window = plateau->window;
+        congestion->caution = 1;
+    }
+}
+
 bool congestion_end_round(struct congestion *congestion, uint64_t sent)
 {
     const struct congestion_round round = congestion->round;
@@ -141,6 +165,7 @@ bool congestion_end_round(struct congestion *congestion, uint64_t sent)
      * the peer's disk is slow. So it becomes the new base. */
     if (round.rtt_ms < congestion->base_ms || congestion->window == WINDOW_LEAST)
         congestion->base_ms = round.rtt_ms;
+    raise_base(congestion, &round);
     queue_ms = queue_of(congestion, &round);
     congestion->was_cut = judge_loss(congestion, &round, queue_ms);
     if (congestion->was_cut || queue_ms >= QUEUE_LONG_MS ||

@@ -44,7 +44,13 @@ struct congestion {
         uint64_t sent_ms;
         uint64_t rtt_ms;
         uint64_t bytes;
-    } train;           /* The acked boxes that were sent in one millisecond. */
+    } train; /* The acked boxes that were sent in one millisecond. */
+    struct plateau {
+        uint64_t rtt_ms;
+        uint64_t window; /* The largest. */
+        uint64_t rounds;
+    } plateau;         /* The last rounds that had the same round trip. */
+    uint64_t full_ms;  /* When a round with a full window last ended. */
     uint64_t greatest; /* The greatest counter that was acked. */
     uint64_t mixed_ms; /* When we last saw boxes arrive out of order; 0: never. */
     uint64_t acked_ms; /* When the last ack came. */
