@@ -70,14 +70,26 @@ uint64_t claims_trust_ms(const struct gossip_node *node, const struct peer *peer
     return GOSSIP_PROMISES_MAX * promise_ms << entry->wins;
 }
 
+/* Whether a pull is a transfer, and not the repair of a few lost pushes. */
+static bool is_long(const struct pull *pull)
+{
+    for (size_t i = 0; i < pull->want_count; i++) {
+        if (pull->wants[i].last > pull->wants[i].tail + FEW_PARTS)
+            return true;
+    }
+    return pull->open && pull->count > FEW_PARTS;
+}
+
 /* Until then we ask no other peer for the events that this peer says it has. */
 static uint64_t promise_end(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t patience_ms = peer_patience(peer) << uplink_is_slow(node);
 
-    /* A far peer may have a queue that exchanges have not shown. */
-    return node->now_ms + least(most(patience_ms, peer_is_far(peer) ? GOSSIP_PROMISE_MS : 0),
-                                uplink_patience_ms(node));
+    /* A long answer of a far peer may meet a queue that exchanges have not shown. */
+    return node->now_ms +
+           least(
+               most(patience_ms, peer_is_far(peer) && is_long(&peer->pull) ? GOSSIP_PROMISE_MS : 0),
+               uplink_patience_ms(node));
 }
 
 /* Only an author's own runs keep others from being asked for it. Else a peer could hold it back by
