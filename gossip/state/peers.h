@@ -87,6 +87,7 @@ struct pull {
     uint64_t dropped; /* stats.dropped when the last window of the answer began. */
     uint64_t begun_ms;
     uint64_t deadline_ms; /* Give up then, unless something new comes. */
+    uint64_t aside_ms;    /* When pull_aside() may ask again. */
     uint64_t refused_at;  /* 1 + the peer's revision when we last refused a run of it. */
 };
 

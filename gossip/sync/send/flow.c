@@ -669,6 +669,30 @@ bool flow_admit_push(struct gossip_node *node, struct peer *peer)
     return false;
 }
 
+bool flow_admit_overtaking(struct gossip_node *node, struct peer *peer, const struct author *author,
+                           uint64_t bytes)
+{
+    struct flow *flow = peer->flow;
+
+    if (flow == NULL || bytes == 0)
+        return false;
+    if (bytes > SMALL_BYTES) {
+        flow->large_author = author->stored.number;
+        flow->large_ms = node->now_ms + 3 * peer_patience(peer);
+        return false;
+    }
+    if (!peer_is_far(peer) || !peer_can(peer, CAN_TAKE_LIGHT_PUSHES) ||
+        flow->light >= LIGHT_MAX / 2)
+        return false;
+    for (size_t i = 0; i < flow->rest_count; i++) {
+        if (memcmp(flow->rest[i].author, author->stored.id, GOSSIP_ID_SIZE) == 0)
+            return false;
+    }
+    if (node->now_ms < flow->large_ms)
+        return flow->large_author != author->stored.number;
+    return flow->rest_count > 0 || flow->open > FEW_PARTS;
+}
+
 void flow_drop_waiting(struct gossip_node *node, struct peer *peer)
 {
     struct flow *flow = peer->flow;

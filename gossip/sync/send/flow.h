@@ -49,6 +49,8 @@ struct flow {
     uint64_t exchange_counter; /* The counter of the box with which our last exchange began. */
     bool is_behind;            /* A push was left out. */
     uint64_t hold_ms; /* After that we push nothing until the peer pulls, or until this time. */
+    uint32_t large_author; /* Who last had a large push, */
+    uint64_t large_ms;     /* and by when the peer will be pulling it. */
 
     /* The answer that is being sent; serve.c makes its windows. */
     uint64_t request;      /* The id of the pull that we answer; 0: none. */
@@ -134,6 +136,11 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
 /* Returns whether a push to peer may go now. If not, drops the pushes that wait for it, and the
  * peer learns of the events by an exchange. */
 bool flow_admit_push(struct gossip_node *node, struct peer *peer);
+
+/* Call this first. Returns whether an author's new events of so many bytes are to overtake the
+ * large ones of another author, as a light push. */
+bool flow_admit_overtaking(struct gossip_node *node, struct peer *peer, const struct author *author,
+                           uint64_t bytes);
 
 /* Whether peer has not yet acked some light push. */
 static inline bool flow_awaits_light(const struct peer *peer)

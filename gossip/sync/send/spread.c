@@ -169,20 +169,22 @@ static void share_with_forwarder(const struct gossip_node *node, enum relay_part
 /* The peers that get a push. */
 struct receivers {
     uint32_t *numbers;
+    struct light_copy *copies;
     size_t count;
     uint64_t room; /* How large a push the links of all can take; 0: only the usual one. */
 };
 
 /* Chooses who gets the events of an author from first on. NOMEM. */
 static int choose_receivers(struct gossip_node *node, const struct author *author, uint64_t first,
-                            enum audience audience, struct receivers *ret_receivers)
+                            uint64_t bytes, enum audience audience, struct receivers *ret_receivers)
 {
     size_t met = node->peers.met_count;
     enum relay_part *parts = arena_alloc(&node->batch.arena, met * sizeof(*parts) + 1);
     struct receivers chosen = {arena_alloc(&node->batch.arena, met * sizeof(uint32_t) + 1),
+                               arena_alloc(&node->batch.arena, met * sizeof(struct light_copy) + 1),
                                .room = ROOMY_PUSH_MAX};
 
-    if (parts == NULL || chosen.numbers == NULL)
+    if (parts == NULL || chosen.numbers == NULL || chosen.copies == NULL)
         return GOSSIP_ERR_NOMEM;
     if (audience == TO_FORWARDER)
         share_with_forwarder(node, parts);
@@ -193,6 +195,7 @@ static int choose_receivers(struct gossip_node *node, const struct author *autho
         struct peer *peer = node->peers.items[node->peers.met[i]];
         bool is_passed_on = peer->state == GOSSIP_PEER_ALIVE && audience == TO_THE_APART &&
                             parts[i] == RELAY_NOTHING && passes_on(node, author, peer);
+        bool overtakes;
 
         if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
             continue;
@@ -205,8 +208,11 @@ static int choose_receivers(struct gossip_node *node, const struct author *autho
             continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || neighbours_is_remote(node, peer))
             neighbours_plan_check(node, peer);
-        if (!flow_admit_push(node, peer))
+        overtakes = flow_admit_overtaking(node, peer, author, bytes);
+        if (!overtakes && !flow_admit_push(node, peer))
             continue;
+        chosen.copies[chosen.count] =
+            (struct light_copy){overtakes ? MESSAGE_LIGHT_PUSH : MESSAGE_PART};
         chosen.numbers[chosen.count++] = peer->number;
         /* The forwarder gets large events whole on any link: all others wait for it. */
         if (audience != TO_FORWARDER || peer != node_forwarder(node))
@@ -217,9 +223,10 @@ static int choose_receivers(struct gossip_node *node, const struct author *autho
     return GOSSIP_OK;
 }
 
-/* Pushes the events of an author from first on, if they have at most so many bytes. */
-static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, size_t limit,
-                       enum audience audience)
+/* Pushes the events of an author from first on, if they have at most limit bytes. bytes is their
+ * size, or 0 if that is not known. */
+static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, uint64_t bytes,
+                       size_t limit, enum audience audience)
 {
     const struct author *author = node->authors.items[number];
     struct receivers receivers;
@@ -229,12 +236,13 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         return GOSSIP_OK;
     if (audience == TO_THE_APART && author->source >= node->peers.count)
         return GOSSIP_OK; /* The events come from an archive. */
-    error = choose_receivers(node, author, first, audience, &receivers);
+    error = choose_receivers(node, author, first, bytes, audience, &receivers);
     if (error < 0 || receivers.count == 0)
         return error;
     if (audience != TO_THE_APART && limit == PUSH_MAX)
         limit = (size_t)most(receivers.room, limit);
-    return serve_push(node, number, first, limit, receivers.numbers, NULL, receivers.count);
+    return serve_push(node, number, first, limit, receivers.numbers, receivers.copies,
+                      receivers.count);
 }
 
 /* How peer gets a light push; kind 0: not at all. */
@@ -352,7 +360,7 @@ static int push_causes(struct gossip_node *node)
         author->named = node->deliveries.causes.counters[i];
         if (author->selective_until > node->now_ms && author->stored.cut == 0 &&
             !uplink_is_dear(node))
-            error = push_author(node, author->stored.number, first, CAUSES_MAX, TO_ALL);
+            error = push_author(node, author->stored.number, first, 0, CAUSES_MAX, TO_ALL);
     }
     deliver_note_pushed(node);
     return error;
@@ -380,6 +388,7 @@ static int push_own(struct gossip_node *node, bool may_wait)
 {
     struct spread_gathered *gathered = &node->gathered;
     uint64_t first = gathered->first;
+    uint64_t bytes = gathered->bytes;
     enum audience audience;
     bool is_forwarded;
     bool is_light;
@@ -406,7 +415,7 @@ static int push_own(struct gossip_node *node, bool may_wait)
         node_wake(node);
     audience = is_forwarded ? TO_FORWARDER : TO_ALL;
     error = is_light ? push_light(node, gathered->author, first, audience)
-                     : push_author(node, gathered->author, first, PUSH_MAX, audience);
+                     : push_author(node, gathered->author, first, bytes, PUSH_MAX, audience);
     return error < 0 ? error : push_causes(node);
 }
 
@@ -439,7 +448,7 @@ int spread_push_rest(struct gossip_node *node)
         first = forward_stop(node);
     }
     return error < 0 || first == 0 ? error
-                                   : push_author(node, author, first, PUSH_MAX, TO_ALL_LAST);
+                                   : push_author(node, author, first, 0, PUSH_MAX, TO_ALL_LAST);
 }
 
 /* The size of an author's events in this batch. */
@@ -516,7 +525,8 @@ static int pass_on(struct gossip_node *node, uint32_t number)
         open_path_to_writer(node, author);
     if (node->pulls.pulled_ms == node->now_ms && light_suits(node, bytes))
         light_note_missed(node, author->source);
-    return push_author(node, number, author->saved + 1, PUSH_MAX, is_asked ? TO_ALL : TO_THE_APART);
+    return push_author(node, number, author->saved + 1, bytes, PUSH_MAX,
+                       is_asked ? TO_ALL : TO_THE_APART);
 }
 
 int spread_push(struct gossip_node *node)
@@ -535,7 +545,7 @@ int spread_push(struct gossip_node *node)
             return error;
     }
     if (forwarder_take_request(node, &requested, &first)) {
-        int error = push_author(node, requested, first, PUSH_MAX, TO_ALL);
+        int error = push_author(node, requested, first, 0, PUSH_MAX, TO_ALL);
 
         if (error < 0)
             return error;
