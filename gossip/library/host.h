@@ -138,6 +138,12 @@ size_t host_count_hidden_writes(const struct gossip *gossip);
 /* As held_memory(). */
 size_t host_held_memory(const struct gossip *gossip);
 
+/* As gossip_members_ask(), for one wait: it costs nothing once that has ended. */
+void host_ask_members(struct gossip *gossip);
+
+/* As gossip_received_by() or gossip_received_directly_by(), but the node asks nobody for it. */
+int host_count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct);
+
 /* As pace_note_observer(). */
 void host_note_observer(struct gossip *gossip);
 

@@ -15,6 +15,8 @@ enum {
     OBSERVED_LEAST_MS = 300000,
     OBSERVED_MOST_MS = 7200000,
     ALONE_PERIODS = 4, /* In this time, peers that are awake begin most of their exchanges. */
+    REVIEW_PERIODS_MAX = 8,
+    RARE_PERIODS = 60, /* For each peer: see takes_rare_review(). */
     /* A cluster is calm with up to three events a second, and a burst of six. */
     EVENT_MS = 333,
     CALM_MS = 6 * EVENT_MS,
@@ -34,23 +36,90 @@ void node_wake(struct gossip_node *node)
         peers_stir_leaning(&node->peers);
 }
 
-/* Peers that nobody observes sleep on and do not ask us, so we make up for their exchanges. */
-static void wake_for_observer(struct gossip_node *node)
+bool pace_needs_to_know(const struct gossip_node *node)
 {
-    node->pace.alone_ms = node->now_ms + node_periods(node, ALONE_PERIODS);
-    node_wake(node);
+    return node->now_ms < node->lasting.start.needed_ms;
 }
 
-void pace_note_event(struct gossip_node *node, bool is_light)
+bool pace_asks_often(const struct gossip_node *node)
+{
+    return node->lasting.start.wants_receipts &&
+           (pace_needs_to_know(node) || !node->pace.is_remote);
+}
+
+/* Peers that need to know nothing sleep on and do not ask us, so we make up for their exchanges. */
+static void plan_review(struct gossip_node *node, uint64_t due_ms)
+{
+    node->pace.alone_ms = node->now_ms + node_periods(node, ALONE_PERIODS);
+    node->pace.has_slept = false;
+    node->pace.review_periods = 1;
+    if (node->pace.review_ms == 0 ||
+        node->pace.review_ms > node->now_ms + 2 * node->options.period_ms)
+        node->pace.review_ms = due_ms;
+}
+
+/* A member may go off without a word, and what it had last decides what may be pruned. So a node
+ * that will prune one day reviews now and then, for a small part of its idle traffic. */
+static bool takes_rare_review(struct gossip_node *node)
+{
+    const struct rate rate = {1, node_periods(node, RARE_PERIODS) * (node->peers.current_count + 1),
+                              2};
+
+    if (!node->lasting.start.prunes || node->pace.review_ms != 0 ||
+        !bucket_take_one(&node->pace.rare_reviews, &rate, node->now_ms))
+        return false;
+    reports_soon(node);
+    return true;
+}
+
+void pace_note_event(struct gossip_node *node, bool is_light, bool is_own)
 {
     node->pace.events_ms =
         least(most(node->pace.events_ms, node->now_ms) + EVENT_MS, node->now_ms + 2 * CALM_MS);
-    if (!is_light || !pace_is_calm(node) || node->lasting.start.wants_receipts)
+    if (is_own && node->lasting.start.follows_own)
+        pace_note_wait(node, node_periods(node, REVIEW_PERIODS_MAX));
+    if (!is_light || !pace_is_calm(node))
         node_wake(node);
-    else if (node->now_ms < node->pace.observed_ms)
-        wake_for_observer(node);
+    else if (pace_needs_to_know(node) || node->now_ms < node->pace.observed_ms ||
+             takes_rare_review(node))
+        plan_review(node, node->now_ms + node->options.period_ms -
+                              random_below(&node->random, node->options.period_ms / 2 + 1));
     else
         node->pace.has_slept = true;
+}
+
+static void rouse(struct gossip_node *node)
+{
+    if (node->pace.has_slept) {
+        node->pace.is_roused = true;
+        plan_review(node, node->now_ms + 1);
+    }
+}
+
+void pace_need_to_know(struct gossip_node *node, uint64_t for_ms)
+{
+    if (node->pace.is_remote && !pace_needs_to_know(node))
+        reports_soon(node);
+    node->lasting.start.needed_ms = most(node->lasting.start.needed_ms,
+                                         node->now_ms + least(for_ms, UINT64_MAX - node->now_ms));
+    rouse(node);
+}
+
+void pace_note_wait(struct gossip_node *node, uint64_t for_ms)
+{
+    node->pace.urgent_ms = node->now_ms + node_periods(node, REVIEW_PERIODS_MAX);
+    node->pace.has_slept |= node->pace.review_ms != 0 && node->pace.review_periods > 1;
+    pace_need_to_know(node, for_ms);
+}
+
+void pace_follow_own(struct gossip_node *node)
+{
+    node->lasting.start.follows_own = true;
+}
+
+void pace_note_pruner(struct gossip_node *node)
+{
+    node->lasting.start.prunes = true;
 }
 
 void pace_note_observer(struct gossip_node *node)
@@ -62,14 +131,38 @@ void pace_note_observer(struct gossip_node *node)
     pace->observed_ms =
         most(pace->observed_ms,
              node->now_ms + least(most(2 * pause_ms, OBSERVED_LEAST_MS), OBSERVED_MOST_MS));
-    if (pace->has_slept) {
-        pace->is_roused = true;
-        wake_for_observer(node);
+    rouse(node);
+}
+
+/* A need without an end is that of a program which may call at any moment. */
+static bool is_urgent(const struct gossip_node *node)
+{
+    return node->now_ms < node->pace.urgent_ms || node->lasting.start.needed_ms == UINT64_MAX;
+}
+
+void pace_note_review(struct gossip_node *node, bool has_more)
+{
+    struct pace *pace = &node->pace;
+    bool is_needed = pace_needs_to_know(node) || node->now_ms < pace->observed_ms;
+
+    /* New events would keep a rare review going for nobody. */
+    if (!has_more ||
+        (!is_needed && pace->has_slept && pace->review_periods == REVIEW_PERIODS_MAX)) {
+        pace->review_ms = 0;
+        return;
     }
+    pace->review_periods =
+        node->now_ms < pace->alone_ms || is_urgent(node)
+            ? 1
+            : (unsigned)least(2 * (uint64_t)pace->review_periods, REVIEW_PERIODS_MAX);
+    pace->review_ms = node->now_ms + pace_jitter(node, node_periods(node, pace->review_periods));
 }
 
 uint32_t pace_fanout(const struct gossip_node *node)
 {
+    /* Once events pause, somebody who waits learns of all peers within a few periods. */
+    if (is_urgent(node) && node->now_ms >= node->pace.events_ms + node->options.period_ms)
+        return 2 * node->options.fanout + (uint32_t)node->peers.met_count / ALONE_PERIODS;
     return node->options.fanout * (node->now_ms < node->pace.alone_ms ? 2 : 1);
 }
 
@@ -114,8 +207,7 @@ void pace_note_start_of_peer(struct gossip_node *node)
 
 void pace_slow_down(struct gossip_node *node, uint64_t limit_ms)
 {
-    if (node->now_ms < most(node->pace.alert_ms, node->pace.alone_ms) ||
-        (node->lasting.without & WITHOUT_SLOWDOWN) != 0)
+    if (node->now_ms < node->pace.alert_ms || (node->lasting.without & WITHOUT_SLOWDOWN) != 0)
         return;
     node->pace.interval_ms =
         least(node->pace.interval_ms * 2, most(limit_ms, node->options.period_ms));

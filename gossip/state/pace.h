@@ -11,19 +11,39 @@
 void node_wake(struct gossip_node *node);
 
 /* Call this for each new event. is_light: it has come by a light push (sync/send/light.h), or may
- * leave by one. Other events wake the node, and so do all if the program needs to know what peers
- * have.
- */
-void pace_note_event(struct gossip_node *node, bool is_light);
+ * leave by one. Other events wake the node.
+ *
+ * A node that sleeps on learns only slowly what its peers have. So while somebody needs to know
+ * that, a light event causes a review: one exchange with each peer, and no quicker rounds. */
+void pace_note_event(struct gossip_node *node, bool is_light, bool is_own);
 
-/* Somebody has looked which peers are in step, which only exchanges show. So the last event wakes
- * the node if it has not done so, and all events do until the next look is overdue. */
+/* A wait for copies, or pruning, needs to know what peers have: now, and for this time. */
+enum { NEEDED_MS = 300000 };
+void pace_need_to_know(struct gossip_node *node, uint64_t for_ms);
+bool pace_needs_to_know(const struct gossip_node *node);
+
+/* The same for one that is held back right now. Otherwise a review soon slows down. */
+void pace_note_wait(struct gossip_node *node, uint64_t for_ms);
+
+/* Whether to ask for receipts and reports whenever a member is in doubt. Among near nodes that is
+ * cheap, so it outlasts the need. */
+bool pace_asks_often(const struct gossip_node *node);
+
+/* From now on, the program may ask at any time who has its own events; or it will prune one day. */
+void pace_follow_own(struct gossip_node *node);
+void pace_note_pruner(struct gossip_node *node);
+
+/* One period's part of a review is done. has_more: some peers are left. */
+void pace_note_review(struct gossip_node *node, bool has_more);
+
+/* Somebody has looked at what peers have, and needs to know until the next look is overdue. */
 void pace_note_observer(struct gossip_node *node);
 
-/* Returns true once after such a waking. The deadline of the last step is then too late. */
+/* Returns true once after a look or a need has begun a review. The deadline of the last step is
+ * then too late. */
 bool pace_take_rousing(struct gossip_node *node);
 
-/* How many exchanges to begin in this period. */
+/* How many exchanges a review begins in this period. */
 uint32_t pace_fanout(const struct gossip_node *node);
 
 /* A peer has begun an exchange, which suggests that the peers are awake. */

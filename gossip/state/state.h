@@ -65,6 +65,9 @@ struct lasting {
         bool was_set_back;   /* There has been evidence; */
         bool began_set_back; /* at the start already. */
         bool wants_receipts; /* The program prunes, or has asked. */
+        uint64_t needed_ms;  /* pace.h explains these three. */
+        bool follows_own;
+        bool prunes;
         struct strangers refused;
     } start;
 };
@@ -158,13 +161,17 @@ struct pace {
     size_t told_count;     /* and how many peers we told. */
     uint64_t addresses_ms; /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;
-    uint64_t observed_ms; /* See pace_note_observer(): until then. */
-    uint64_t looked_ms;   /* When an observer last looked. */
-    uint64_t alone_ms;    /* Until then, peers may sleep although an observer keeps us awake. */
-    bool has_slept;       /* An event has come, and nothing has woken the node since. */
-    bool is_roused;       /* An observer has woken it between two steps. */
-    bool is_remote;       /* Most peers are far, so small events may go as light pushes. */
-    uint64_t events_ms;   /* A third of a second for each new event; it runs ahead if many come. */
+    uint64_t observed_ms;    /* See pace_note_observer(): until then. */
+    uint64_t looked_ms;      /* When an observer last looked. */
+    uint64_t review_ms;      /* When the review goes on; 0: none runs. */
+    unsigned review_periods; /* Its last pause. */
+    uint64_t urgent_ms;      /* Until then that pause does not grow. */
+    struct bucket rare_reviews;
+    uint64_t alone_ms;  /* Until then, peers may sleep although we review. */
+    bool has_slept;     /* An event has come, and has caused neither exchanges nor a review. */
+    bool is_roused;     /* A review was planned between two steps. */
+    bool is_remote;     /* Most peers are far, so small events may go as light pushes. */
+    uint64_t events_ms; /* A third of a second for each new event; it runs ahead if many come. */
 };
 
 /* sync/send/light.h */

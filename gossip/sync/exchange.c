@@ -219,8 +219,7 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
             error = records_first_note_same(node, peer);
         if (error < 0)
             return error;
-        is_following =
-            !in_step && light_is_under_way(node, peer) && !node->lasting.start.wants_receipts;
+        is_following = !in_step && light_is_under_way(node, peer);
     }
     peer_note_comparison(peer, in_step, is_following);
     peer->in_step_ms = node->now_ms;

@@ -164,7 +164,7 @@ static int review_peers(struct gossip_node *node)
 static int begin_period(struct gossip_node *node)
 {
     pace_note_round(node);
-    for (uint32_t i = 0; i < pace_fanout(node); i++) {
+    for (uint32_t i = 0; i < node->options.fanout; i++) {
         uint32_t peer = choose(node);
         int error;
 
@@ -177,6 +177,65 @@ static int begin_period(struct gossip_node *node)
     }
     revocations_ask(node, CONFIRMED_AT_ONCE);
     return claims_seek(node);
+}
+
+/* Whether we have not compared with peer since the last event, or that was still on its way. */
+static bool is_unreviewed(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer_is_there(peer) && (peer->in_step_number != node->delivery || peer->is_following) &&
+           !presence_leaves_to_gateway(node, peer);
+}
+
+/* The peer that was compared longest ago. The watched one comes first, since that spares its check.
+ * NULL if none may be asked now. */
+static struct peer *find_unreviewed(const struct gossip_node *node, bool *ret_has_any)
+{
+    struct peer *best = NULL;
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (!is_unreviewed(node, peer))
+            continue;
+        *ret_has_any = true;
+        if (!is_candidate(node, peer))
+            continue;
+        if (peer->number == node->turns.watched &&
+            node->now_ms - peer->in_step_ms >= node_periods(node, MISSED_TO_SILENCE))
+            return peer;
+        if (best == NULL || peer->in_step_ms < best->in_step_ms)
+            best = peer;
+    }
+    return best;
+}
+
+static int review(struct gossip_node *node)
+{
+    uint32_t left = pace_fanout(node);
+    bool has_more = false;
+    int error = GOSSIP_OK;
+    struct peer *peer;
+
+    if (node->pace.interval_ms == node->options.period_ms)
+        left -= node->options.fanout; /* The rounds do their part. */
+    while (error >= 0 && (peer = find_unreviewed(node, &has_more)) != NULL && left-- > 0 &&
+           uplink_take_routine(node, ROUTINE_EXCHANGES, OPENING_BYTES)) {
+        uplink_take_turn(node, peer);
+        error = exchange_begin(node, peer->number);
+    }
+    pace_note_review(node, has_more);
+    return error;
+}
+
+int round_last(struct gossip_node *node)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->peers.met_count && node->light.pushed_ms != 0 && error >= 0; i++) {
+        if (is_unreviewed(node, node->peers.items[node->peers.met[i]]))
+            error = exchange_begin(node, node->peers.met[i]);
+    }
+    return error;
 }
 
 static int ask_the_wanted(struct gossip_node *node)
@@ -237,6 +296,8 @@ int round_time(struct gossip_node *node)
     }
     if (error >= 0 && node->pace.exchange_ms <= node->now_ms)
         error = begin_period(node);
+    if (error >= 0 && node->pace.review_ms != 0 && node->pace.review_ms <= node->now_ms)
+        error = review(node);
     for (uint32_t i = peers_next_due(peers, 0, node->now_ms); i != NO_PEER;
          i = peers_next_due(peers, i + 1, node->now_ms))
         deadlines_set(&peers->due, i, find_due(node, peers->items[i]));
@@ -245,7 +306,9 @@ int round_time(struct gossip_node *node)
 
 uint64_t round_deadline(const struct gossip_node *node)
 {
-    return least(node->pace.exchange_ms, deadlines_first(&node->peers.due));
+    uint64_t due_ms = least(node->pace.exchange_ms, deadlines_first(&node->peers.due));
+
+    return node->pace.review_ms == 0 ? due_ms : least(due_ms, node->pace.review_ms);
 }
 
 void round_check(const struct gossip_node *node, const struct sample *sample)

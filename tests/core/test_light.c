@@ -98,16 +98,16 @@ GUARD(peer_may_lack_only_the_newest_event_of_a_steady_writer)
     }
 }
 
-GUARD(event_wakes_a_node_whose_metrics_are_read)
+GUARD(event_causes_a_review_if_the_metrics_are_read)
 {
     for (int is_read = 0; is_case(is_read, 2); is_read++) {
         halt_far();
-        n1->lasting.start.wants_receipts = false;
+        n1->lasting.start.needed_ms = 0;
         pass(n1, 1);
         if (is_read)
             pace_note_observer(n1);
-        pace_note_event(n1, true);
-        assert_int_equal(n1->pace.woken_ms == n1->now_ms, is_read);
+        pace_note_event(n1, true, false);
+        assert_int_equal(n1->pace.review_ms != 0, is_read);
     }
 }
 
@@ -115,8 +115,8 @@ GUARD(observer_asks_twice_as_many_peers_until_they_show_that_they_are_awake)
 {
     for (int are_awake = 0; is_case(are_awake, 2); are_awake++) {
         halt_far();
-        n1->lasting.start.wants_receipts = false;
-        pace_note_event(n1, true);
+        n1->lasting.start.needed_ms = 0;
+        pace_note_event(n1, true, false);
         pace_note_observer(n1);
         assert_true(pace_take_rousing(n1));
         assert_false(pace_take_rousing(n1));
@@ -131,12 +131,12 @@ GUARD(observer_asks_twice_as_many_peers_until_they_show_that_they_are_awake)
 GUARD(node_stays_observed_between_rare_looks)
 {
     halt_far();
-    n1->lasting.start.wants_receipts = false;
+    n1->lasting.start.needed_ms = 0;
     for (int looks = 1; looks <= 2; looks++) {
         pace_note_observer(n1);
         pass(n1, 30 * STORY_MINUTE_MS);
-        pace_note_event(n1, true);
-        assert_int_equal(n1->pace.woken_ms == n1->now_ms, looks == 2);
+        pace_note_event(n1, true, false);
+        assert_int_equal(n1->pace.review_ms != 0, looks == 2);
     }
 }
 
@@ -149,7 +149,7 @@ int main(void)
         GUARD_TEST(checks_end_when_nothing_is_new),
         GUARD_TEST(each_push_plans_a_check_also_with_a_long_period),
         GUARD_TEST(peer_may_lack_only_the_newest_event_of_a_steady_writer),
-        GUARD_TEST(event_wakes_a_node_whose_metrics_are_read),
+        GUARD_TEST(event_causes_a_review_if_the_metrics_are_read),
         GUARD_TEST(observer_asks_twice_as_many_peers_until_they_show_that_they_are_awake),
         GUARD_TEST(node_stays_observed_between_rare_looks),
     };

@@ -17,6 +17,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/datagram.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 #include "transport/address.h"
 
@@ -288,7 +289,7 @@ static void check_versions(const struct subject *subject, struct api_response *r
                  ": the version is not known, and a limited member needs 0.4.0 everywhere");
         api_answer_explained(response, 503, EXIT_TIMED_OUT, &message,
                              "start or remove such members, and try again");
-        gossip_members_ask(subject->gossip);
+        host_ask_members(subject->gossip);
     }
 }
 

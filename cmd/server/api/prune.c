@@ -125,7 +125,7 @@ void api_handle_prune(struct api *api, const struct subject *subject,
         asked.pruning.used_before = room.used;
     api->prune = asked;
     api->pruner.due_ms = 0;
-    gossip_members_ask(subject->gossip);
+    host_ask_members(subject->gossip);
     api_wait_begin(wait, subject, API_WAIT_LAST_MS, response);
 }
 

@@ -102,7 +102,7 @@ bool api_await_received(const struct subject *subject, const struct api_request 
     wait->by = api_number(request, "by", 1);
     wait->is_direct = api_is_set(request, "direct");
     wait->condition = &received;
-    gossip_members_ask(subject->gossip);
+    host_ask_members(subject->gossip);
     if (!is_received(subject, wait))
         host_hurry_receipts(subject->gossip);
     return true;
@@ -213,6 +213,6 @@ bool api_await_left(const struct subject *subject, struct api_wait *wait,
     wait->by = 1;
     wait->is_direct = true;
     wait->condition = &left;
-    gossip_members_ask(subject->gossip);
+    host_ask_members(subject->gossip);
     return true;
 }

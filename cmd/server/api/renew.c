@@ -102,7 +102,7 @@ void api_handle_renew(struct api *api, const struct subject *subject,
         earlier ? take_earlier(subject->gossip, earlier) : renew(subject->gossip, request, force);
 
     if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
-        gossip_members_ask(subject->gossip);
+        host_ask_members(subject->gossip);
         answer_members(subject, error, force, response);
     } else if (error < 0) {
         answer_refusal(response, error);

@@ -72,7 +72,7 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
         return;
     }
     response->body = response->notice = (struct text){0};
-    gossip_members_ask(subject->gossip);
+    host_ask_members(subject->gossip);
     /* The change is made. So if the request cannot wait, it is answered at once. */
     wait = api->ends || !api_has_room(api, request, VERB_WAITS_MAX, &refusal)
                ? NULL
@@ -136,5 +136,5 @@ void api_await_revocations(const struct subject *subject, struct api_wait *wait)
         .hint = "start such members, or `gossip remove` those that are gone, and wait again"};
 
     wait->condition = &complete;
-    gossip_members_ask(subject->gossip);
+    host_ask_members(subject->gossip);
 }

@@ -113,6 +113,7 @@ void api_handle_peers(struct api *api, const struct subject *subject,
                     : GOSSIP_OK;
     struct shown_peer peer;
 
+    host_note_observer(api->options.gossip);
     for (size_t i = 0; i < count && error >= 0; i++) {
         if (subject->folding == FOLD_ALL && host_is_former(subject->gossip, i))
             continue;
@@ -133,7 +134,7 @@ void api_handle_members(struct api *api, const struct subject *subject,
 {
     struct gossip_member member;
 
-    (void)api;
+    host_note_observer(api->options.gossip);
     if (request->plain)
         plain_members(subject, &response->body);
     for (size_t i = 0; !request->plain && subject_member(subject, i, &member); i++) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 #include "gossip/node.h"
 
@@ -365,7 +366,7 @@ static void check_received(struct checker *checker, unsigned number, struct goss
     const struct node_record *node = &checker->nodes[number];
     struct gossip_dot dot = {local, checker_have(node, checker_author(node, local))};
 
-    checker_received(checker, number, dot, (uint64_t)gossip_received_by(gossip, dot));
+    checker_received(checker, number, dot, (uint64_t)host_count_receipts(gossip, dot, false));
 }
 
 /* A node that has lost its own leaving may have it proven by a member. */

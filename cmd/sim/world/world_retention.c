@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
@@ -89,7 +90,7 @@ void world_ask_members(struct world *world, unsigned number)
 
     if (node->state != WORLD_UP)
         return;
-    gossip_members_ask(node->gossip);
+    host_ask_members(node->gossip);
     world_wake(world, node);
 }
 

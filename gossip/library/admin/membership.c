@@ -1,4 +1,5 @@
 /* Listing the members, and what they have received. */
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/revocations.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/progress/receipts.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
@@ -111,12 +113,18 @@ int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret
 
 void gossip_members_ask(struct gossip *gossip)
 {
+    pace_follow_own(gossip->node);
+    host_ask_members(gossip);
+}
+
+void host_ask_members(struct gossip *gossip)
+{
     receipts_want(gossip->node);
     revocations_ask(gossip->node, SIZE_MAX);
     gossip->deadline_ms = 0;
 }
 
-static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct)
+int host_count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct)
 {
     const struct gossip_node *node = gossip->node;
     int count = check_readable(gossip);
@@ -136,6 +144,16 @@ static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bo
                  gossip_vclock_covers_dot(&peer->holdings.clock, dot.author, dot.seq) &&
                  holdings_keeps_events(node, peer);
     }
+    return count;
+}
+
+/* A program that has asked the members once is waiting again. */
+static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct)
+{
+    int count = host_count_receipts(gossip, dot, is_direct);
+
+    if (count >= 0 && gossip->node->lasting.start.wants_receipts)
+        pace_note_wait(gossip->node, NEEDED_MS);
     return count;
 }
 

@@ -7,16 +7,20 @@
 #include "gossip/floors/repack.h"
 #include "gossip/library/disk/read_only.h"
 #include "gossip/library/disk/rebuild.h"
+#include "gossip/library/host.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/members/lacks.h"
 #include "gossip/membership.h"
 #include "gossip/retention.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/fetch/audit.h"
 #include "gossip/sync/recovery/gap.h"
 
 enum {
     RETRY_MS = 60000,
+    SOON_MS = 600000,
+    DAY_MS = 86400000,
     /* The sizes of the structs in their first release, which are the least that a caller may
      * pass. */
     RETENTION_LEAST = offsetof(struct gossip_retention, prunes_unread) + sizeof(bool),
@@ -134,6 +138,27 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
                      : room_prune(gossip, retention, may_compact ? PRUNE_COMPACTING : 0, pruned);
 }
 
+/* Pruning needs to know what peers have while it is held back, or will soon go on. What they had a
+ * day ago is known anyway. A program without GOSSIP_PRUNE_STEADILY may make its next call at any
+ * time, and only one. */
+static void plan_asking(struct gossip *gossip, const struct gossip_retention *retention,
+                        const struct gossip_pruned *pruned)
+{
+    bool is_held = pruned->kept == GOSSIP_KEPT_MEMBER || pruned->kept == GOSSIP_KEPT_ONLY_COPY;
+    bool is_recent = retention->keep_ms < DAY_MS;
+    bool is_soon = pruned->events > 0 || (retention->keep_ms > 0 && retention->keep_ms <= SOON_MS);
+
+    pace_note_pruner(gossip->node);
+    if (is_held && !pace_needs_to_know(gossip->node))
+        host_ask_members(gossip);
+    if (is_recent && (retention->flags & GOSSIP_PRUNE_STEADILY) == 0)
+        pace_need_to_know(gossip->node, UINT64_MAX);
+    if (is_held)
+        pace_note_wait(gossip->node, NEEDED_MS);
+    else if (is_recent && is_soon)
+        pace_need_to_know(gossip->node, NEEDED_MS);
+}
+
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
                  struct gossip_pruned *ret_pruned)
 {
@@ -157,13 +182,15 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         (retention.keep_from == 0 ? UINT64_MAX : retention.keep_from))
         retention.keep_from = readers_first_needed(gossip);
     if (!node->lasting.start.wants_receipts)
-        gossip_members_ask(gossip);
+        host_ask_members(gossip);
     if (room_pruning_must_wait(gossip, false))
         pruned.kept = GOSSIP_KEPT_BUSY;
     /* Prune only if nothing is unsaved. After gossip_evict(), for example, the node is ahead of its
      * store until the next run. */
     else if (node->step.is_taken || node->batch.record_count == 0)
         error = prune(gossip, &retention, &pruned);
+    if (error >= 0)
+        plan_asking(gossip, &retention, &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)
         rebuild_after_error(gossip, error);
     if (error >= 0 && ret_pruned != NULL)

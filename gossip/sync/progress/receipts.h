@@ -9,7 +9,8 @@
 #include "gossip/base/bytes.h"
 #include "gossip/state/state.h"
 
-/* From now on, digests of peers cause requests for receipts. */
+/* From now on, digests of peers cause requests for receipts. Between far nodes, that ends with the
+ * need to know (state/pace.h). */
 void receipts_need(struct gossip_node *node);
 
 /* The same, and asks all peers that lack something: in the next step, and a few times more. */

@@ -459,17 +459,16 @@ int reports_time(struct gossip_node *node)
                 least(2 * reports->absent_pause_ms + round_ms(node), ABSENT_ROUND_MS);
         }
         reports->round_ms = node->now_ms + next_round_ms(node);
-    } else if (node->lasting.start.wants_receipts && reports->pruning_ms <= node->now_ms &&
+    } else if (pace_asks_often(node) && reports->pruning_ms <= node->now_ms &&
                any_member(node, SCOPE_PRESENT, true)) {
         result = ask_about(node, SCOPE_PRESENT, 0, true);
         reports->pruning_ms = node->now_ms + reports->pause_ms;
         reports->pause_ms = least(2 * reports->pause_ms + pruning_ms, REPORT_ROUND_MS);
     }
     if (reports->due_ms == 0)
-        reports->due_ms =
-            node->lasting.start.wants_receipts && any_member(node, SCOPE_PRESENT, false)
-                ? least(reports->round_ms, node->now_ms + pruning_ms)
-                : reports->round_ms;
+        reports->due_ms = pace_asks_often(node) && any_member(node, SCOPE_PRESENT, false)
+                              ? least(reports->round_ms, node->now_ms + pruning_ms)
+                              : reports->round_ms;
     return result < 0 ? result : GOSSIP_OK;
 }
 
