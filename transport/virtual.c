@@ -59,6 +59,7 @@ struct host {
     struct nat nat;
     struct line down;
     struct line up;
+    uint32_t site;
     struct virtual_transport *transport; /* NULL if closed. */
     struct gossip_address address;       /* Its address, or the last one if closed; port 0: none. */
     unsigned part;
@@ -306,6 +307,26 @@ static uint64_t draw_delay(struct virtual_network *network, const struct virtual
     return delay_ms;
 }
 
+/* The host whose line a datagram of this host takes: the first one of its site. Counts the bytes.
+ */
+static struct host *use_line(struct virtual_network *network, unsigned host, size_t size)
+{
+    struct host *first = network->hosts;
+
+    if (network->hosts[host].site == 0)
+        return &network->hosts[host];
+    network->stats.shared_bytes += size + VIRTUAL_HEADER_SIZE;
+    while (first->site != network->hosts[host].site)
+        first++;
+    return first;
+}
+
+static bool share_site(const struct virtual_network *network, unsigned from, int to)
+{
+    return to != NOBODY && network->hosts[from].site != 0 &&
+           network->hosts[from].site == network->hosts[to].site;
+}
+
 /* Whether a datagram passes one direction of an access link; then also how long that takes. */
 static bool pass(struct virtual_network *network, struct line *line, size_t size, uint64_t *ret_ms)
 {
@@ -392,7 +413,7 @@ static void fill(struct flight *flight, const struct gossip_address *from,
 {
     flight->from = *from;
     flight->to = *to;
-    flight->is_on_access = false;
+    flight->is_on_access = flight->is_local = false;
     flight->size = size < FLIGHT_SIZE_MAX ? size : FLIGHT_SIZE_MAX;
     if (flight->size > 0)
         memcpy(flight->data, data, flight->size);
@@ -400,7 +421,7 @@ static void fill(struct flight *flight, const struct gossip_address *from,
 
 static void fly(struct virtual_network *network, const struct virtual_link *does,
                 const struct gossip_address *from, const struct gossip_datagram *datagram,
-                uint64_t wait_ms)
+                uint64_t wait_ms, bool is_local)
 {
     struct flight *flight = sky_get(&network->sky);
 
@@ -409,6 +430,7 @@ static void fly(struct virtual_network *network, const struct virtual_link *does
         return;
     }
     fill(flight, from, &datagram->address, datagram->data, datagram->size);
+    flight->is_on_access = flight->is_local = is_local;
     damage(network, does, flight);
     sky_depart(&network->sky, flight, network->now_ms + wait_ms + draw_delay(network, does));
 }
@@ -438,7 +460,8 @@ static void travel(struct virtual_network *network, struct virtual_transport *fr
     }
     network->stats.duplicated += more;
     for (uint64_t i = 0; i <= more; i++)
-        fly(network, &link->does, &network->hosts[from->host].address, datagram, up_ms + wait_ms);
+        fly(network, &link->does, &network->hosts[from->host].address, datagram, up_ms + wait_ms,
+            share_site(network, from->host, (int)to));
 }
 
 static int virtual_poll_fd(struct gossip_transport *transport)
@@ -469,13 +492,14 @@ static void leave(struct virtual_network *network, struct virtual_transport *fro
                   const struct gossip_datagram *datagram)
 {
     int to = host_at(network, &datagram->address);
-    uint64_t up_ms;
+    uint64_t up_ms = 0;
 
     if (!map(network, from, &datagram->address)) {
         network->failures++;
         return;
     }
-    if (!pass(network, &network->hosts[from->host].up, datagram->size, &up_ms))
+    if (!share_site(network, from->host, to) &&
+        !pass(network, &use_line(network, from->host, datagram->size)->up, datagram->size, &up_ms))
         return;
     if (to == NOBODY)
         network->stats.astray++;
@@ -705,6 +729,7 @@ void virtual_network_set_access(struct virtual_network *network, unsigned host,
     assert(host < network->host_max);
     network->hosts[host].down.link = make_line(access, access->down);
     network->hosts[host].up.link = make_line(access, access->up);
+    network->hosts[host].site = access->site;
 }
 
 struct virtual_load virtual_network_down(const struct virtual_network *network, unsigned host)
@@ -736,7 +761,7 @@ static bool pass_down(struct virtual_network *network, unsigned host, struct fli
 {
     uint64_t down_ms;
 
-    if (!pass(network, &network->hosts[host].down, flight->size, &down_ms)) {
+    if (!pass(network, &use_line(network, host, flight->size)->down, flight->size, &down_ms)) {
         sky_put(&network->sky, flight);
         return false;
     }
@@ -759,7 +784,7 @@ void virtual_network_advance(struct virtual_network *network, uint64_t now_ms)
         if (host == NOBODY || network->hosts[host].transport == NULL) {
             sky_put(&network->sky, flight);
             network->stats.astray++;
-        } else if (network->hosts[host].nat.timeout_ms > 0 &&
+        } else if (network->hosts[host].nat.timeout_ms > 0 && !flight->is_local &&
                    find_flow(&network->hosts[host].nat, now_ms, &flight->from) == NULL) {
             sky_put(&network->sky, flight);
             network->stats.lost_at_nats++;

@@ -53,6 +53,9 @@ struct virtual_access {
     uint32_t loss_ppm;
     uint32_t burst_ppm;
     uint32_t burst_ms;
+    /* Hosts with the same site, if that is not 0, share one line. Datagrams between them pass
+     * neither it nor their NATs. */
+    uint32_t site;
 };
 
 /* What the headers of IPv4 and UDP add to each datagram on an access link. */
@@ -82,6 +85,8 @@ struct virtual_network_stats {
     uint64_t truncated;
     uint64_t delayed_by_tail;
     uint64_t queued; /* Datagrams that waited for bandwidth. */
+    uint64_t
+        shared_bytes; /* Offered to the lines that hosts share, as struct virtual_load counts. */
 };
 
 struct virtual_network;

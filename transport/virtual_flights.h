@@ -19,6 +19,7 @@ struct flight {
     struct gossip_address from;
     struct gossip_address to;
     bool is_on_access; /* It has entered the access link of its receiver. */
+    bool is_local;     /* It stays within a site. */
     size_t size;
     uint8_t data[FLIGHT_SIZE_MAX];
 };

@@ -121,7 +121,7 @@ static const struct {
      "    FAULT        link [NODES -> NODES] [latency TIME] [jitter TIME] [loss PERCENT]\n"
      "                      [duplicate PERCENT] [reorder PERCENT [by TIME]] [bandwidth SPEED]\n"
      "                 access SOME [PROFILE or off] [down SPEED] [up SPEED] [queue TIME]\n"
-     "                      [latency TIME] [jitter TIME] [loss PERCENT]\n"
+     "                      [latency TIME] [jitter TIME] [loss PERCENT] [shared]\n"
      "                 topology ring, line, grid, tree COUNT or full; cut NODES -> NODES\n"
      "                 partition NODES | NODES ..., partition any COUNT | *, partition random\n"
      "                 kill, stop, restart, reboot or pause SOME; drift SOME [+ or -]PERCENT\n"

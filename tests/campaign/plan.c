@@ -167,9 +167,10 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     }
     case ACTION_ACCESS:
         snprintf(detail, sizeof(detail),
-                 "n%u: down %u and up %u bytes/s, queue %u ms, latency %u+%u ms, loss %u ppm", node,
-                 action->access.down, action->access.up, action->access.queue_ms,
-                 action->access.latency_ms, action->access.jitter_ms, action->access.loss_ppm);
+                 "n%u: down %u and up %u bytes/s, queue %u ms, latency %u+%u ms, loss %u ppm%s",
+                 node, action->access.down, action->access.up, action->access.queue_ms,
+                 action->access.latency_ms, action->access.jitter_ms, action->access.loss_ppm,
+                 action->access.site != 0 ? ", shared" : "");
         break;
     case ACTION_CUT:
         snprintf(detail, sizeof(detail), "n%u to n%u", node, other);

@@ -52,6 +52,18 @@ static void draw_lines(struct plan *plan, struct splitmix *lots)
     }
 }
 
+/* The last nodes stand behind one line, until they get lines of their own. */
+static void draw_site(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = {.kind = ACTION_ACCESS, .at_ms = 1, .access = draw_profile(lots)};
+
+    action.access.site = 1;
+    for (uint64_t i = splitmix_between(lots, 2, least(plan->options.nodes - 1, 8)); i > 0; i--) {
+        action.node = plan->options.nodes - (unsigned)i;
+        plan_add(plan, &action);
+    }
+}
+
 /* Whichever node forwards for the writer at that time fails for some seconds. */
 static void draw_forwarder_fault(struct plan *plan, struct splitmix *lots, unsigned writer,
                                  uint64_t at_ms)
@@ -152,6 +164,8 @@ void plan_draw_access(struct plan *plan, uint64_t seed)
     for (uint64_t i = splitmix_between(&lots, 1, 2); i > 0; i--)
         draw_writer(plan, &lots);
     draw_lies(plan, &lots);
+    if (options->nodes > 2 && one_in(&lots, 2))
+        draw_site(plan, &lots);
     plan_sort(plan);
 }
 

@@ -557,7 +557,7 @@ static void test_figures(void **state)
     journal_done(&tale.journal, 5000, 3, "heal");
     show(&tale, 5500, 2, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 6000, 2, 0, 2, CLOCK(2, 0, 0));
-    journal_traffic(&tale.journal, 6100, 60, 6000);
+    journal_traffic(&tale.journal, 6100, 60, 6000, 0);
     figures_take(&tale.journal, &tale.script, 7000, &figures);
     assert_int_equal(figures.published, 2);
     assert_int_equal(figures.deliveries, 4);

@@ -280,9 +280,10 @@ static const struct {
     {BYTES("nodes 3\naccess n1 5g\n"), "2: found 5g, expected " A_LINE},
     {BYTES("nodes 3\naccess lte\n"), "2: found lte, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\naccess n1 off up 1Mbit/s\n"), "2: found up, expected the end of the line"},
-    {BYTES("nodes 3\naccess n1 lte wifi\n"), "2: found wifi, expected " QUALITIES ", each once"},
-    {BYTES("nodes 3\naccess n1 up 1Mbit/s up 2Mbit/s\n"),
-     "2: found up, expected " QUALITIES ", each once"},
+    {BYTES("nodes 3\naccess n1 lte wifi\n"), "2: found wifi, expected "
+                                             "shared, " QUALITIES ", each once"},
+    {BYTES("nodes 3\naccess n1 up 1Mbit/s up 2Mbit/s\n"), "2: found up, expected "
+                                                          "shared, " QUALITIES ", each once"},
     {BYTES("nodes 3\naccess n1 down 0kbit/s\n"),
      "2: found 0kbit/s, expected a bandwidth such as 64KiB/s or 2Mbit/s, from 1B/s to 1024MiB/s"},
     {BYTES("nodes 3\naccess n1 queue 0ms\n"),

@@ -420,7 +420,7 @@ static bool local_count_traffic(struct stage *stage)
         bytes += node->bytes + node->process_bytes;
     }
     if (is_good)
-        journal_traffic(stage->journal, local_now(stage), datagrams, bytes);
+        journal_traffic(stage->journal, local_now(stage), datagrams, bytes, 0);
     return is_good;
 }
 

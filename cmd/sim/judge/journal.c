@@ -546,10 +546,12 @@ void journal_floor(struct journal *journal, uint64_t time_ms, unsigned number,
     journal->version++;
 }
 
-void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagrams, uint64_t bytes)
+void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagrams, uint64_t bytes,
+                     uint64_t shared_bytes)
 {
     struct journal_entry *entry = add(journal, JOURNAL_TRAFFIC, time_ms, 0, 0);
 
+    entry->shared_bytes = shared_bytes;
     entry->datagrams = datagrams;
     entry->bytes = bytes;
 }

@@ -88,6 +88,7 @@ struct journal_entry {
     uint64_t heard_ms;
     uint64_t datagrams;
     uint64_t bytes;
+    uint64_t shared_bytes;           /* On access links that nodes share. */
     struct counts clock;             /* By author. If an event is_early, what the node had shown. */
     char *text;                      /* NULL: none. */
     struct reading *reading;         /* NULL: none. */
@@ -264,7 +265,8 @@ void journal_clock(struct journal *journal, uint64_t time_ms, unsigned node,
 /* is_taken: the node has taken a floor from a peer. */
 void journal_floor(struct journal *journal, uint64_t time_ms, unsigned node,
                    const struct counts *floor, bool is_taken);
-void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagrams, uint64_t bytes);
+void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagrams, uint64_t bytes,
+                     uint64_t shared_bytes);
 void journal_notice(struct journal *journal, uint64_t time_ms, unsigned node, const char *text);
 /* is_telling: a user wants to know when it was judged. */
 void journal_checked(struct journal *journal, uint64_t time_ms, unsigned line, const char *text,

@@ -214,6 +214,8 @@ void lines_samples(const struct report *report, struct text *ret_text)
         } else {
             json_put_number(ret_text, "datagrams", entry->datagrams);
             json_put_number(ret_text, "bytes", entry->bytes);
+            if (entry->shared_bytes > 0)
+                json_put_number(ret_text, "shared_bytes", entry->shared_bytes);
         }
         json_close_line(ret_text);
     }

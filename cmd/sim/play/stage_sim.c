@@ -580,8 +580,11 @@ static bool sim_read_clocks(struct stage *stage)
 static bool sim_count_traffic(struct stage *stage)
 {
     struct sim *sim = sim_of(stage);
+    struct virtual_network_stats stats;
 
-    journal_traffic(stage->journal, world_now(sim->world), sim->datagrams, sim->bytes);
+    virtual_network_stats(world_network(sim->world), &stats);
+    journal_traffic(stage->journal, world_now(sim->world), sim->datagrams, sim->bytes,
+                    stats.shared_bytes);
     return true;
 }
 

@@ -160,6 +160,7 @@ enum ability {
     ABILITY_FORGETTING, /* Start nodes without their clocks. */
     ABILITY_HOSTS,   /* Give each node a machine with its own boot, line, NAT, address and name. */
     ABILITY_SERVERS, /* Honour the settings of sockets and logs. */
+    ABILITY_SITES,   /* Put several nodes behind one line. */
     ABILITIES,
 };
 

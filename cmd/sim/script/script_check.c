@@ -355,6 +355,7 @@ static const char *const ability_names[ABILITIES] = {
     [ABILITY_FORGETTING] = "nodes that forget their clocks",
     [ABILITY_HOSTS] = "a machine for each node",
     [ABILITY_SERVERS] = "real processes",
+    [ABILITY_SITES] = "a line that nodes share",
 };
 
 static bool check_program(const struct check *check, const struct statement *statement)

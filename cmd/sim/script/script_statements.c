@@ -267,8 +267,13 @@ static void read_access(struct script_reader *reader, struct statement *statemen
         const struct token *token = reader_take(reader);
         int word = token_find_word(token, line_words, LINE_QUALITIES);
 
+        if (token_is_word(token, "shared") && statement->access.site == 0) {
+            statement->access.site = (uint32_t)reader->script->count + 1;
+            statement->needs = ABILITY_SITES;
+            continue;
+        }
         if (word < 0 || is_said[word]) {
-            reader_refuse(reader, token, LINE_WORDS ", each once");
+            reader_refuse(reader, token, "shared, " LINE_WORDS ", each once");
             return;
         }
         is_said[word] = true;
