@@ -317,7 +317,9 @@ static uint64_t seek_pause(const struct gossip_node *node, const struct target *
 static uint64_t line_pause(const struct gossip_node *node)
 {
     uint64_t trip_ms = uplink_trip_ms(node);
-    uint64_t longer_ms = node->dialer.trip_ms - least(node->dialer.trip_ms, trip_ms);
+    uint64_t longer_ms = node->dialer.trip_ms == 0
+                             ? 2 * trip_ms
+                             : node->dialer.trip_ms - least(node->dialer.trip_ms, trip_ms);
     uint64_t hello_ms = least(longer_ms * HELLO_BYTES / (HELLO_BYTES - DIGEST_BYTES),
                               trip_ms * HELLO_BYTES / DIGEST_BYTES);
 
