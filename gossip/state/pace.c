@@ -15,6 +15,7 @@ enum {
     OBSERVED_LEAST_MS = 300000,
     OBSERVED_MOST_MS = 7200000,
     ALONE_PERIODS = 4, /* In this time, peers that are awake begin most of their exchanges. */
+    ASKED_PERIODS = 6, /* If peers keep asking us more often than this, they review too. */
     REVIEW_PERIODS_MAX = 8,
     RARE_PERIODS = 60, /* For each peer: see takes_rare_review(). */
     /* A cluster is calm with up to three events a second, and a burst of six. */
@@ -50,7 +51,8 @@ bool pace_asks_often(const struct gossip_node *node)
 /* Peers that need to know nothing sleep on and do not ask us, so we make up for their exchanges. */
 static void plan_review(struct gossip_node *node, uint64_t due_ms)
 {
-    node->pace.alone_ms = node->now_ms + node_periods(node, ALONE_PERIODS);
+    if (node->now_ms + node_periods(node, ASKED_PERIODS) >= node->pace.asked_ms)
+        node->pace.alone_ms = node->now_ms + node_periods(node, ALONE_PERIODS);
     node->pace.has_slept = false;
     node->pace.review_periods = 1;
     if (node->pace.review_ms == 0 ||
@@ -168,6 +170,9 @@ uint32_t pace_fanout(const struct gossip_node *node)
 
 void pace_note_asked(struct gossip_node *node)
 {
+    node->pace.asked_ms =
+        least(most(node->pace.asked_ms, node->now_ms) + node_periods(node, ASKED_PERIODS),
+              node->now_ms + node_periods(node, 3 * ASKED_PERIODS));
     node->pace.alone_ms -= least(node->pace.alone_ms, node_periods(node, ALONE_PERIODS / 2));
 }
 

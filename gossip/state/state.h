@@ -168,8 +168,10 @@ struct pace {
     uint64_t urgent_ms;      /* Until then that pause does not grow. */
     struct bucket rare_reviews;
     uint64_t alone_ms;  /* Until then, peers may sleep although we review. */
+    uint64_t asked_ms;  /* It runs ahead while peers begin many exchanges. */
     bool has_slept;     /* An event has come, and has caused neither exchanges nor a review. */
     bool is_roused;     /* A review was planned between two steps. */
+    bool has_sites;     /* Some peers are on our LAN, and some elsewhere. */
     bool is_remote;     /* Most peers are far, so small events may go as light pushes. */
     uint64_t events_ms; /* A third of a second for each new event; it runs ahead if many come. */
 };
@@ -267,6 +269,22 @@ struct claims {
     uint64_t refused_ms; /* When a peer last sent none of the events that it has; 0: never. */
     unsigned vain_tries; /* Changes of the source in a row that gained nothing. */
     uint64_t try_ms;     /* No change on mere hope before then. */
+};
+
+/* sync/fetch/sharing.h */
+struct sharing {
+    struct peer *source;            /* The peer elsewhere whose long answer we measure; or NULL. */
+    uint64_t lap_ms;                /* When the present lap began, */
+    uint64_t lap_bytes;             /* and what has come in it. */
+    uint64_t rates[2];              /* Of the last two laps, in bytes a second. */
+    bool is_steady;                 /* The rate has stopped growing. */
+    uint8_t author[GOSSIP_ID_SIZE]; /* Of its last part, */
+    uint64_t last;                  /* and that author's last event that we know of. */
+    struct peer *leader;            /* We have left the transfer to this peer; or NULL. */
+    uint64_t left_ms;               /* When we did. */
+    uint64_t slack_ms;              /* How far we may fall behind our own fetch. */
+    uint64_t due_ms;                /* When that will have happened, unless more comes. */
+    uint64_t poll_ms;               /* When to ask the leader what it has. */
 };
 
 /* sync/send/slots.h */
@@ -452,6 +470,7 @@ struct gossip_node {
     struct gauge gauge;
     struct light light;
     struct claims claims;
+    struct sharing sharing;
     struct slots slots;
     struct forwarding forwarding;
     /* forwarder.c: the first event that a writer has asked us to pass on in this batch; seq 0:
