@@ -92,6 +92,11 @@ bool presence_are_apart(const struct peer *a, const struct peer *b)
            !presence_peer_hears(&b->spread, a->certificate.node);
 }
 
+bool presence_is_beside(const struct gossip_node *node, const struct peer *peer)
+{
+    return node->pace.has_sites && peer->near_ms < RTT_LAN_MS;
+}
+
 unsigned presence_extra_tries(const struct gossip_node *node)
 {
     return node->peers.hearing.doubt / DOUBT_OF_MISS;

@@ -139,6 +139,10 @@ void presence_note_unanswered(struct gossip_node *node, struct peer *peer, uint6
  * can skip routine exchanges with peer. */
 bool presence_leaves_to_gateway(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether peer is on our LAN, while other peers are not. What goes to it takes nothing of our line,
+ * and it may well share that line. */
+bool presence_is_beside(const struct gossip_node *node, const struct peer *peer);
+
 void presence_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

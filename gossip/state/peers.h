@@ -33,6 +33,7 @@ enum {
      * lost or the member has moved. */
     GREETED_MAX = 2,
     RTT_UNKNOWN_MS = 400,
+    RTT_LAN_MS = 10,   /* Less is a LAN. From twice as much on, a peer is surely on another one. */
     RTT_FAR_MS = 30,   /* More than a local network takes. */
     RTT_SLOW_MS = 750, /* More than an idle link by satellite takes. */
     PATIENCE_MAX_MS = 30000,
@@ -110,6 +111,7 @@ struct promise {
         unsigned fails;      /* Challenges in a row that it has lost. */
         uint64_t barred_ms;  /* It replaces no source before then. */
     } challenge;
+    uint64_t unled_ms; /* Until then we leave no transfer to it: sync/fetch/sharing.h. */
     struct race_entry race;
 };
 
@@ -238,6 +240,7 @@ struct forward_peer {
     uint64_t barred_ms;   /* Others come first until then. */
     uint64_t withheld;    /* The first own event that we last did not serve to it, */
     uint64_t withheld_ms; /* and since when. */
+    uint64_t sent_ms; /* As a writer beside us: by when one copy of its events should have left. */
 };
 
 /* Which new events to pass on to one peer: sync/send/spread.h. All zero: the peer hears all nodes,
@@ -476,6 +479,12 @@ void peers_forget_closed(struct peers *peers);
 static inline bool peer_is_far(const struct peer *peer)
 {
     return peer->answers > 0 && peer->near_ms >= RTT_FAR_MS;
+}
+
+/* Whether peer is known to be at another site. Such a peer need not be far. */
+static inline bool peer_is_elsewhere(const struct peer *peer)
+{
+    return peer->answers > 0 && peer->near_ms >= 2 * RTT_LAN_MS;
 }
 
 /* Whether we wait for the answer to an exchange with peer, and whether one is to begin at once or

@@ -279,7 +279,7 @@ static bool list_all(struct gossip_node *node, struct peer *peer, const struct o
 static bool has_room_for_list(struct gossip_node *node, const struct peer *peer,
                               const struct opening *opening)
 {
-    return opening->asks_for_list || slots_was_served(node, peer) ||
+    return opening->asks_for_list || slots_was_served(node, peer) || uplink_spares(node, peer) ||
            uplink_take_routine(node, ROUTINE_LISTS,
                                least(node->authors.count * ENTRY_BYTES, LIST_ROOM));
 }

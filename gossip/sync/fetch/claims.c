@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/rtt.h"
+#include "gossip/sync/fetch/sharing.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/uplink.h"
 
@@ -44,7 +46,8 @@ static void grant(struct author *author, const struct peer *peer, uint64_t until
 static bool is_held_by_other(const struct gossip_node *node, const struct author *author,
                              const struct peer *peer)
 {
-    return claims_until_ms(author) > node->now_ms && author->claim.peer != peer->number;
+    return claims_until_ms(author) > node->now_ms && author->claim.peer != peer->number &&
+           !sharing_has_failed(node, node->peers.items[author->claim.peer]);
 }
 
 static void release(struct gossip_node *node, const struct peer *peer)
@@ -64,6 +67,8 @@ uint64_t claims_trust_ms(const struct gossip_node *node, const struct peer *peer
     const struct race_entry *entry = &peer->promise.race;
     uint64_t promise_ms = entry->rate < TRICKLE_RATE ? GOSSIP_PROMISE_MS : uplink_patience_ms(node);
 
+    if (presence_is_beside(node, peer) && entry->wins == 0)
+        return GOSSIP_PROMISE_MS; /* A LAN carries any run in that time. */
     if (entry->unproven > GOSSIP_RUN_SIZE_MAX ||
         (entry->wins > 0 && MUCH_FASTER * entry->rate < entry->won_rate))
         return (uint64_t)GOSSIP_PROMISES_MAX * GOSSIP_PROMISE_MS;
@@ -181,8 +186,8 @@ static bool beats(const struct gossip_node *node, const struct peer *rival, cons
     const struct race_entry *theirs = &rival->promise.race;
     const struct race_entry *own = &peer->promise.race;
 
-    if (rival == peer || !rival->pull.open || theirs->begun_ms == 0 ||
-        memcmp(theirs->author, own->author, GOSSIP_ID_SIZE) != 0)
+    if (rival == peer || sharing_has_failed(node, rival) || !rival->pull.open ||
+        theirs->begun_ms == 0 || memcmp(theirs->author, own->author, GOSSIP_ID_SIZE) != 0)
         return false;
     if (theirs->unproven > GOSSIP_RUN_SIZE_MAX || node->now_ms - theirs->new_ms > lap_ms(peer))
         return false;
@@ -424,6 +429,7 @@ bool claims_allow(struct gossip_node *node, struct peer *peer, const uint8_t id[
         author == NULL ? !is_asked_enough(node, id)
                        : !is_held_by_other(node, author, peer) || is_nearly_won(node, peer, author);
 
+    is_allowed = is_allowed || sharing_may_race(node, peer);
     if (!is_allowed) {
         struct peer *source =
             author == NULL ? find_source(node) : node->peers.items[author->claim.peer];
@@ -503,6 +509,12 @@ struct peer *claims_note_part(struct gossip_node *node, struct peer *peer,
     struct peer *loser = NULL;
     struct peer *winner;
 
+    sharing_note_part(node, peer, run,
+                      is_new && authors_tail(&node->authors, run->author) >= run->last);
+    if (sharing_leaves(node, peer, run->author, run->last)) {
+        release(node, peer);
+        return peer;
+    }
     if (is_new)
         prolong(node, peer, run);
     winner = race(node, peer, run, is_new);
@@ -535,7 +547,8 @@ bool claims_go_on(struct gossip_node *node, struct peer *peer)
         /* Another peer keeps its promise, but must not stop one that is nearly done. */
         if (!is_held_by_other(node, author, peer))
             grant(author, peer, least(peer->promise.until_ms, trust_end(node, peer, want)));
-        else if (!leads(node, peer, node->peers.items[author->claim.peer], author))
+        else if (!leads(node, peer, node->peers.items[author->claim.peer], author) &&
+                 !sharing_may_race(node, peer))
             return false;
     }
     return true;

@@ -17,6 +17,7 @@
 #include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/claims.h"
 #include "gossip/sync/fetch/records_first.h"
+#include "gossip/sync/fetch/sharing.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/flow.h"
 #include "gossip/sync/send/uplink.h"
@@ -184,6 +185,8 @@ static void plan_need(struct gossip_node *node, struct peer *peer, const struct 
         return;
     if (author != NULL && need->cut == 0 &&
         (author->refused != 0 || is_in_vain(node, peer, author)))
+        return;
+    if (need->cut == 0 && sharing_leaves(node, peer, need->author, need->last))
         return;
     if (claims_allow(node, peer, need->author))
         plan_author(node, peer->number, need, plan);

@@ -31,7 +31,8 @@ bool candidates_is_covered(const struct gossip_node *node, const struct peer *pe
 {
     const struct peer *forwarder = node_forwarder(node);
 
-    return forwarder != NULL && forwarder != peer && !presence_are_apart(forwarder, peer);
+    return forwarder != NULL && forwarder != peer && !presence_are_apart(forwarder, peer) &&
+           !presence_is_beside(node, peer);
 }
 
 /* Whether the line of peer would carry our copies much faster than our own. */
@@ -93,6 +94,8 @@ static bool is_better(const struct gossip_node *node, const struct peer *a, cons
         return true;
     if (barred_ms(node, a) != barred_ms(node, b))
         return barred_ms(node, a) < barred_ms(node, b);
+    if (presence_is_beside(node, a) != presence_is_beside(node, b))
+        return presence_is_beside(node, b);
     if (presence_may_be_closed(node, a) != presence_may_be_closed(node, b) &&
         node->forwarding.is_around)
         return presence_may_be_closed(node, b);
@@ -103,8 +106,12 @@ static bool is_better(const struct gossip_node *node, const struct peer *a, cons
     return a->near_ms < b->near_ms;
 }
 
+/* A peer beside us may share our line, unless both have measured theirs. */
 static bool suits_as_forwarder(const struct gossip_node *node, const struct peer *peer)
 {
+    if (presence_is_beside(node, peer) &&
+        (peer->fitness.rate == 0 || uplink_rate(node) == 0 || !is_wider(node, peer)))
+        return false;
     return candidates_may_forward(node, peer) && peer->presence.missed == 0 &&
            hears_most(node, peer);
 }
@@ -235,7 +242,8 @@ static bool is_quicker(const struct gossip_node *node, const struct peer *forwar
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer != forwarder && peer_is_there(peer) && !presence_are_apart(forwarder, peer)) {
+        if (peer != forwarder && peer_is_there(peer) && !presence_are_apart(forwarder, peer) &&
+            !presence_is_beside(node, peer)) {
             copies++;
             trips_ms += peer->near_ms;
         }
@@ -271,7 +279,8 @@ bool candidates_are_wanted(struct gossip_node *node, uint64_t bytes)
 
     forwarding->is_around = is_small && has_closed_paths(node);
     forwarding->is_spared = false;
-    if (uplink_is_dear(node) || !node->pace.is_remote)
+    if (uplink_is_dear(node) ||
+        !(node->pace.is_remote || (node->pace.has_sites && bytes > SMALL_BYTES)))
         return uplink_is_dear(node);
     best = forwarding->state == FORWARDING_WATCHED ? forwarding->forwarder
                                                    : candidates_find_forwarder(node);

@@ -33,7 +33,8 @@ enum {
      * has confirmed them. Otherwise it has been away. */
     LEFT_OUT_EVENTS = 16,
     LEFT_OUT_MS = 15000,
-    SHORT_RING = 8, /* Among so few peers, checks soon carry an event all the way round. */
+    COPY_PATIENCE = 3, /* A writer beside us has this many times what our line needs for a copy. */
+    SHORT_RING = 8,    /* Among so few peers, checks soon carry an event all the way round. */
     /* When a line is found to be narrow, about this many seconds of events already wait for it. */
     BACKLOG_SECONDS = 4,
 };
@@ -234,11 +235,50 @@ bool forward_take_change(struct gossip_node *node)
     return is_fresh && node->forwarding.state != FORWARDING_DIRECT;
 }
 
+static struct peer *writer_beside(const struct gossip_node *node, uint32_t author)
+{
+    uint32_t number = author == NO_AUTHOR || !node->pace.has_sites
+                          ? NO_PEER
+                          : peers_find_key(&node->peers, node->authors.items[author]->stored.key);
+
+    return number != NO_PEER && presence_is_beside(node, node->peers.items[number])
+               ? node->peers.items[number]
+               : NULL;
+}
+
+void forward_note_events(struct gossip_node *node, uint32_t author, uint64_t bytes)
+{
+    struct peer *writer = writer_beside(node, author);
+
+    if (writer != NULL && uplink_rate(node) != 0)
+        writer->forward.sent_ms = most(writer->forward.sent_ms, node->now_ms) +
+                                  COPY_PATIENCE * bytes * 1000 / uplink_rate(node);
+}
+
+/* A writer beside us is still sending its one copy, probably over our line. If our line is no
+ * better than its own, and some peer has a wider one, more copies would only delay that one. */
+static bool leaves_to_writer(struct gossip_node *node, const struct peer *peer, uint32_t author)
+{
+    struct peer *writer = writer_beside(node, author);
+
+    if (writer == NULL || writer->forward.sent_ms < node->now_ms + TICK_MS ||
+        !peer_is_elsewhere(peer) || !peer_is_there(writer) || presence_are_apart(writer, peer) ||
+        3 * fitness_rate(writer) <
+            2 * least(uplink_rate(node), writer->fitness.rate == 0 ? UNLIMITED_RATE : RATE_WIDE) ||
+        forwarder_is_asked(node, writer, author) || candidates_find_forwarder(node) == NULL)
+        return false;
+    if (writer->exchange == EXCHANGE_NONE)
+        peer_want_exchange(&node->peers, writer);
+    return writer->presence.missed == 0;
+}
+
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author, uint64_t first)
 {
     const struct forwarding *forwarding = &node->forwarding;
     struct forward_peer *forward = &peer->forward;
 
+    if (leaves_to_writer(node, peer, author))
+        return true;
     if (author != forwarding->author || forwarding->state != FORWARDING_WATCHED ||
         !uplink_is_dear(node) || forwarding->is_released || !candidates_is_covered(node, peer))
         return false;
@@ -450,7 +490,7 @@ int forward_time(struct gossip_node *node)
         error = ask(node, dismissed, FORWARD_OFFER, 0);
     /* With the option we ask before the first write. Else only a node that writes asks. */
     if (error >= 0 && node->now_ms >= forwarding->seek_ms &&
-        (uplink_is_dear(node) || node->pace.is_remote) &&
+        (uplink_is_dear(node) || node->pace.is_remote || node->pace.has_sites) &&
         (!uplink_is_narrow(node) || uplink_has_events(node)))
         error = candidates_seek(node);
     return error;

@@ -25,6 +25,8 @@
  *      the forwarder hears, since the line would carry them again. It does if two forwarders in a
  *      row have failed, or if a peer keeps asking for an event that the monitor has long had.
  *   5. Versions before 0.6.0 do not answer, so they are never chosen.
+ *   6. Peers on the writer's LAN get its events directly. While it answers them, they leave the
+ * other sites to it, for as long as one copy should take.
  *
  * forward_check() asserts the states, and that the monitor is not the forwarder.
  */
@@ -66,6 +68,9 @@ uint64_t forward_take_failed(struct gossip_node *node);
 /* The node stops, and can watch no longer. Returns the first own event that may not have reached
  * all peers, or 0. */
 uint64_t forward_stop(struct gossip_node *node);
+
+/* So many bytes of another author's events have been delivered. */
+void forward_note_events(struct gossip_node *node, uint32_t author, uint64_t bytes);
 
 /* Runs after the pushes of a batch. NOMEM. */
 int forward_time(struct gossip_node *node);

@@ -20,13 +20,18 @@ void light_review(struct gossip_node *node)
 {
     size_t alive = 0;
     size_t far = 0;
+    bool has_elsewhere = false;
+    bool has_beside = false;
 
     for (size_t i = 0; i < node->peers.met_count && node->peers.met_count <= PEERS_MAX; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
         alive += peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0;
         far += peer->state == GOSSIP_PEER_ALIVE && peer_is_far(peer);
+        has_elsewhere |= peer->state == GOSSIP_PEER_ALIVE && peer_is_elsewhere(peer);
+        has_beside |= peer->state == GOSSIP_PEER_ALIVE && peer->near_ms < RTT_LAN_MS;
     }
+    node->pace.has_sites = has_elsewhere && has_beside && node->lasting.without == 0;
     node->pace.is_remote = 2 * far > alive && node->lasting.without == 0;
 }
 

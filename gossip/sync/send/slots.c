@@ -34,21 +34,32 @@ bool slots_admit_push(struct gossip_node *node, const struct peer *peer, const u
                       size_t count)
 {
     struct slots *slots = &node->slots;
+    const struct peer *first = NULL;
+    bool is_heard = false;
+    size_t copies = 0;
     bool is_pulled;
 
+    if (uplink_spares(node, peer))
+        return true;
     if (slots->fed == NULL || slots->fed_ms != node->now_ms) {
         slots->fed = peer;
         slots->fed_ms = node->now_ms;
     }
-    /* The first peer has fallen behind and pulls. Its copy must not go to the next one as well. */
-    is_pulled = slots->fed != peer && (count == 0 || receivers[0] != slots->fed->number) &&
-                slots->fed->flow != NULL && flow_is_answering(slots->fed->flow);
-    if (count + is_pulled < most(uplink_copies(node), node->receipts.is_hurried ? 2 : 1))
-        return true;
     for (size_t i = 0; i < count; i++) {
-        if (!presence_are_apart(node->peers.items[receivers[i]], peer))
-            return false;
+        const struct peer *receiver = node->peers.items[receivers[i]];
+
+        if (uplink_spares(node, receiver))
+            continue;
+        first = copies++ == 0 ? receiver : first;
+        is_heard = is_heard || !presence_are_apart(receiver, peer);
     }
+    /* The first peer has fallen behind and pulls. Its copy must not go to the next one as well. */
+    is_pulled = slots->fed != peer && first != slots->fed && slots->fed->flow != NULL &&
+                flow_is_answering(slots->fed->flow);
+    if (copies + is_pulled < most(uplink_copies(node), node->receipts.is_hurried ? 2 : 1))
+        return true;
+    if (is_heard)
+        return false;
     return !is_pulled || presence_are_apart(slots->fed, peer);
 }
 
@@ -220,6 +231,10 @@ bool slots_admit_answer(struct gossip_node *node, struct peer *peer, const struc
 {
     uint64_t bytes;
 
+    if (uplink_spares(node, peer)) {
+        peer->flow->slot = SLOT_NEEDLESS;
+        return true;
+    }
     if (pull->want_count > 0)
         uplink_judge(node);
     peer->flow->is_overdue = false;

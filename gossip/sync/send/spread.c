@@ -514,6 +514,7 @@ static int pass_on(struct gossip_node *node, uint32_t number)
                     forwarder_is_asked(node, node->peers.items[author->source], number);
     uint64_t bytes = bytes_in_batch(&node->batch, author);
 
+    forward_note_events(node, number, bytes);
     if (is_asked)
         uplink_note_events(node, bytes);
     if (author->came_light && author->source < node->peers.count) {

@@ -64,11 +64,18 @@ static bool is_limited(const struct uplink *uplink)
     return uplink->gauged_rate != 0 && uplink->gauged_rate != RATE_WIDE;
 }
 
+bool uplink_spares(const struct gossip_node *node, const struct peer *peer)
+{
+    return node->options.rate_max == 0 && presence_is_beside(node, peer);
+}
+
 void uplink_note_acked(struct gossip_node *node, struct flow *flow, uint64_t bytes)
 {
     struct uplink *uplink = &node->uplink;
     uint64_t seconds = least((node->now_ms - uplink->acked.begun_ms) / SECOND_MS, FADING_MOST);
 
+    if (uplink_spares(node, flow->peer))
+        return;
     /* The line may have got worse. A narrow one that is not full shows nothing of that. */
     for (uint64_t i = 0; i < seconds && (!uplink->is_narrow || uplink->is_full); i++)
         uplink->capacity -= uplink->capacity / 4;
@@ -215,7 +222,7 @@ static struct census count_peers(const struct gossip_node *node, uint64_t since_
         const struct peer *peer = node->peers.items[node->peers.met[i]];
         const struct flow *flow = peer->flow;
 
-        if (peer->state != GOSSIP_PEER_ALIVE)
+        if (peer->state != GOSSIP_PEER_ALIVE || uplink_spares(node, peer))
             continue;
         census.alive++;
         census.heard_ms = most(census.heard_ms, peer->presence.heard_ms);
@@ -444,7 +451,8 @@ void uplink_measure_delay(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0)
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 &&
+            !presence_is_beside(node, peer))
             nearest_ms = least(nearest_ms, peer_patience(peer));
     }
     node->uplink.patience_ms = most(GOSSIP_PROMISE_MS, 2 * nearest_ms);

@@ -60,6 +60,9 @@ uint64_t uplink_guess(const struct gossip_node *node);
 /* All bytes that peers have acked so far. */
 uint64_t uplink_acked(const struct gossip_node *node);
 
+/* Whether what goes to peer takes nothing of the line. rate_max counts the LAN too. */
+bool uplink_spares(const struct gossip_node *node, const struct peer *peer);
+
 /* A peer has acked so many bytes of a flow. */
 void uplink_note_acked(struct gossip_node *node, struct flow *flow, uint64_t bytes);
 

@@ -1,0 +1,164 @@
+#include "gossip/sync/fetch/sharing.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/members/presence.h"
+#include "gossip/sync/send/fitness.h"
+
+enum {
+    LAP_LEAST_MS = 250,
+    SLACK_LEAST_MS = 1300, /* With the three round trips of a new pull. */
+    SLACK_PART = 8,
+    LEAD_MS = 60000,
+    POLL_MS = 400,      /* A leader before 0.8.0 does not show its runs unasked. */
+    SHOW_PAUSE_MS = 20, /* For each peer that is shown a run. */
+};
+
+static uint64_t own_rate(const struct sharing *sharing)
+{
+    return most(sharing->rates[0], sharing->rates[1]) + 1;
+}
+
+static bool may_share(const struct gossip_node *node, const uint8_t *id)
+{
+    uint32_t number = authors_find(&node->authors, id);
+    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+
+    return author != NULL && author->stored.cut == 0 && !author->disagreed &&
+           memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0;
+}
+
+bool sharing_leaves(struct gossip_node *node, const struct peer *peer,
+                    const uint8_t author[GOSSIP_ID_SIZE], uint64_t last)
+{
+    struct sharing *sharing = &node->sharing;
+
+    if (sharing->leader == NULL || peer == sharing->leader || peer->near_ms < 2 * RTT_LAN_MS ||
+        !may_share(node, author))
+        return false;
+    if (memcmp(author, sharing->author, GOSSIP_ID_SIZE) != 0)
+        return last > authors_tail(&node->authors, author) + FEW_PARTS;
+    sharing->last = most(sharing->last, last);
+    return true;
+}
+
+bool sharing_may_race(const struct gossip_node *node, const struct peer *peer)
+{
+    if (!presence_is_beside(node, peer) || node->sharing.source == NULL ||
+        !node->sharing.source->pull.open)
+        return false;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *other = node->peers.items[node->peers.met[i]];
+
+        if (other != peer && other->pull.open && presence_is_beside(node, other))
+            return false;
+    }
+    return true;
+}
+
+static void measure(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run)
+{
+    struct sharing *sharing = &node->sharing;
+    uint64_t ms = node->now_ms - sharing->lap_ms;
+
+    if (sharing->source == NULL || ms > 4 * most(LAP_LEAST_MS, 2 * peer->rtt_ms)) {
+        *sharing = (struct sharing){.lap_ms = node->now_ms};
+    } else if (ms >= most(LAP_LEAST_MS, 2 * peer->near_ms)) {
+        sharing->rates[1] = sharing->rates[0];
+        sharing->rates[0] = sharing->lap_bytes * 1000 / ms;
+        sharing->is_steady |= 4 * sharing->rates[0] < 5 * sharing->rates[1];
+        sharing->lap_ms = node->now_ms;
+        sharing->lap_bytes = 0;
+    }
+    sharing->source = peer;
+    sharing->lap_bytes += run->data.size;
+    memcpy(sharing->author, run->author, GOSSIP_ID_SIZE);
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        if (memcmp(peer->pull.wants[i].author, run->author, GOSSIP_ID_SIZE) == 0)
+            sharing->last = peer->pull.wants[i].last;
+    }
+}
+
+static void show_run(struct gossip_node *node)
+{
+    uint64_t pause_ms = 0;
+
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (!peer_is_there(peer) || !presence_is_beside(node, peer))
+            continue;
+        pause_ms += SHOW_PAUSE_MS;
+        if (peer->check_ms == 0)
+            peer_plan_check(&node->peers, peer, most(node->now_ms + 1, peer->asked_ms + pause_ms));
+    }
+}
+
+static void follow(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run)
+{
+    struct sharing *sharing = &node->sharing;
+    uint64_t run_ms = (uint64_t)run->size * 1000 / own_rate(sharing);
+    uint64_t rest = sharing->last - least(sharing->last, run->last);
+    uint64_t all_ms = run_ms + least(rest, UINT32_MAX) * run_ms / (run->last - run->first + 1);
+    uint64_t slack_ms = least(most(SLACK_LEAST_MS, all_ms / SLACK_PART),
+                              SLACK_LEAST_MS + 2 * run_ms + 3 * sharing->source->near_ms);
+
+    if (rest == 0 || slack_ms <= 3 * sharing->source->near_ms)
+        return;
+    sharing->leader = peer;
+    sharing->left_ms = node->now_ms;
+    sharing->slack_ms = slack_ms - 3 * sharing->source->near_ms;
+    sharing->due_ms = node->now_ms + sharing->slack_ms;
+    sharing->poll_ms = node->now_ms + POLL_MS;
+}
+
+void sharing_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run,
+                       bool is_won)
+{
+    struct sharing *sharing = &node->sharing;
+
+    if (peer_is_elsewhere(peer) && peer != sharing->leader) {
+        if (peer->pull.count > FEW_PARTS && sharing->leader == NULL)
+            measure(node, peer, run);
+        if (peer->pull.count > FEW_PARTS && is_won)
+            show_run(node);
+    } else if (is_won && sharing->leader != NULL) {
+        sharing->due_ms =
+            least(sharing->due_ms + (uint64_t)run->size * 1050 / own_rate(sharing),
+                  least(node->now_ms, sharing->left_ms + LEAD_MS) + sharing->slack_ms);
+        if (authors_tail(&node->authors, sharing->author) >= sharing->last)
+            sharing->due_ms = node->now_ms;
+    } else if (is_won && sharing->is_steady && sharing->source->pull.open &&
+               presence_is_beside(node, peer) && !sharing_has_failed(node, peer) &&
+               memcmp(run->author, sharing->author, GOSSIP_ID_SIZE) == 0 &&
+               may_share(node, run->author)) {
+        follow(node, peer, run);
+    }
+}
+
+int sharing_time(struct gossip_node *node)
+{
+    struct sharing *sharing = &node->sharing;
+
+    if (sharing_deadline(node) > node->now_ms)
+        return GOSSIP_OK;
+    if (node->now_ms < sharing->due_ms && peer_is_there(sharing->leader)) {
+        sharing->poll_ms = node->now_ms + POLL_MS;
+        if (sharing->leader->exchange == EXCHANGE_NONE)
+            peer_want_exchange(&node->peers, sharing->leader);
+        return GOSSIP_OK;
+    }
+    if (authors_tail(&node->authors, sharing->author) < sharing->last &&
+        node->now_ms < sharing->left_ms + LEAD_MS)
+        sharing->leader->promise.unled_ms = node->now_ms + LEAD_MS;
+    peer_want_exchange(&node->peers, sharing->source);
+    *sharing = (struct sharing){0};
+    return GOSSIP_OK;
+}
+
+uint64_t sharing_deadline(const struct gossip_node *node)
+{
+    return node->sharing.leader == NULL ? UINT64_MAX
+                                        : least(node->sharing.due_ms, node->sharing.poll_ms);
+}

@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""What heals, ordinary options, changing lines and shared lines cost. The time is virtual, so a test may judge it.
+
+usage: lab_lines.py GOSSIP EXAMPLES [NAME]...
+"""
+
+import json
+
+import labs
+from labs import DAMAGED
+
+HELLO_BYTES = 512 + 48
+SITES = "access n2..n6 lte\n"
+
+
+class Fixture(labs.LabTest):
+    def play(self, script):
+        self.lab("run", self.write(script + "\n"))
+        return json.loads(self.read("verdict.json"))
+
+    def records(self, file, what):
+        return [each for each in map(json.loads, self.read(file).splitlines()) if each["what"] == what]
+
+    def sent(self, script, from_s, field="datagrams"):
+        self.play(script)
+        samples = self.records("samples.jsonl", "traffic")
+        return samples[-1][field] - [each for each in samples if each["time_ms"] <= 1000 * from_s][-1][field]
+
+    def arrival_s(self, script, node):
+        self.play(script)
+        return max(each["time_ms"] for each in self.records("events.jsonl", "delivered") if each["node"] == node) / 1000
+
+
+class SeekingTest(Fixture):
+    def test_the_pace_follows_the_age_and_the_options(self):
+        """Counts 20 minutes, in which the lone node also sends 20 usual hellos."""
+        for head, end, from_s, least, most in [
+                ("", "kill", 100, 550, 750), ("", "kill", 3600, 90, 120), ("", "kill", 20000, 18, 22),
+                ("", "stop", 100, 18, 23), ("config * absent-after = 10min", "kill", 3600, 18, 22),
+                ("slowdown off", "kill", 20000, 1150, 1290), ("config * probe-period = 5s", "kill", 20000, 240, 280),
+                ("period 10ms\nslowdown off", "kill", 100, 9000, 10000)]:
+            with self.subTest(head=head, end=end, from_s=from_s):
+                self.assertIn(self.sent(f"nodes 2\n{head}\nat 20s {end} n2\nwait {from_s + 1180}s", from_s), range(least, most))
+
+    def test_a_side_shares_the_work(self):
+        for count in 3, 12:
+            lost, stopped = (self.sent(f"nodes {count}\nat 60s {end} n{count}\nwait 300s", 160) for end in ("kill", "stop"))
+            self.assertIn(lost - stopped, range(100, 300))
+
+    def test_a_line_that_keeps_failing_has_an_allowance(self):
+        cuts = "".join(f"at {1 + 30 * i}m partition n1 | n2\nat {30 + 30 * i}m heal\n" for i in range(47))
+        self.play("nodes 2\n" + cuts)
+        usual = 47 * (35 + 40)  # The hellos of 29 minutes, and a meeting.
+        self.assertLess(json.loads(self.read("verdict.json"))["datagrams"] / 2 - usual, 2e6 / HELLO_BYTES)
+
+    def test_a_narrow_line_gives_a_tenth(self):
+        sent = self.sent("nodes 2\naccess n1 up 2000B/s latency 5ms\nat 60s kill n2\nwait 300s", 160)
+        self.assertIn((sent - 4) * HELLO_BYTES // 200, range(50, 201))
+
+    def test_a_join_that_has_never_answered_is_sought(self):
+        self.play("nodes 3\npartition n1 | n2 | n3\nat 20s publish *\nat 80s heal\nexpect converged within 4s")
+
+    def test_members_that_a_peer_hears_are_not_sought(self):
+        self.assertLess(self.sent("nodes 3\nat 20s cut n2 <-> n3\nwait 400s", 220), 130)
+
+
+class OptionsTest(Fixture):
+    def test_keep_and_an_earlier_wait_cost_little(self):
+        for layout in "", "topology tree 5", "nat n2..n6 2m":
+            plain, *others = (self.sent(f"nodes 6\n{head}\n{SITES}{layout}\nat 2m publish * \"open\" {wait}\n"
+                                        "at 12m load 6/m of 200B for 20m\nwait 20m", 720, "bytes")
+                              for head, wait in [("", ""), ("config * keep = 7d", ""), ("", "received-by 1")])
+            self.assertLess(max(others), 1.2 * plain, layout)
+
+    def test_pruning_is_on_time_after_a_shop_has_closed(self):
+        for layout in "", "topology tree 5":
+            for end in "stop", "kill":
+                with self.subTest(layout=layout, end=end):
+                    self.play(f"nodes 6\nconfig * keep = 20min\n{SITES}{layout}\nat 10m publish n2\nat +10s {end} n6\n"
+                              "at 30m expect pruned n1..n5 1 within 90s")
+
+    def test_a_shop_that_stops_shows_what_it_has(self):
+        self.play(f"nodes 6\nconfig * keep = 20min\n{SITES}" + "".join(f"at {600 + 20 * i}s publish n2\n" for i in range(6))
+                  + "at +2s stop n6\nat 32m expect pruned n1..n5 6 within 2m")
+
+
+class ChangeTest(Fixture):
+    def test_a_longer_route_is_learnt(self):
+        later, first = "down 10Mbit/s up 10Mbit/s latency 40ms loss 0.5%", "down 10Mbit/s up 10Mbit/s latency 3ms"
+        bulk = "at 600s publish n1 1000 of 8000B\n"
+        for steps in (f"at 60s access n2 {later}\n{bulk}", f"{bulk}at 601s access n2 {later}\n",
+                      f"load 2/s of 900B on n1 for 589s\nat 60s access n2 {later}\n{bulk}"):
+            always, changed = (self.arrival_s(f"nodes 2\naccess n2 {line}\nat 10s publish n1 20 of 8000B\n{steps}"
+                                              "expect converged within 10m", "n2") - 600 for line in (later, first))
+            self.assertLess(changed, 1.5 * always, steps)
+
+    def test_small_events_overtake_a_download(self):
+        self.play("nodes 3\naccess n2 n3 down 2Mbit/s up 256kbit/s latency 20ms\ntopology tree 2\nat 90s publish *\n"
+                  "at 240s publish n1 100 of 60000B\nat 241s publish n3\nwait 1s")
+        self.assertIn(("n2", "n3:2"), [(each["node"], each["event"]) for each in self.records("events.jsonl", "delivered")])
+
+
+class SharedLineTest(Fixture):
+    LINE = "down 8Mbit/s up 1Mbit/s latency 20ms"
+
+    def test_the_line_is_one_and_the_lan_is_free(self):
+        script = "nodes 3\naccess n2 n3 latency 100ms shared\nnat n2 n3 30s\nat 5m publish n2\nwait 1s"
+        self.assertLess(self.arrival_s(script, "n3"), 300.01)
+        self.assertGreater(self.arrival_s(script, "n1"), 300.1)
+        _, err = self.lab("run", self.write(script + "\n"), "--on", "netns", code=DAMAGED)
+        self.assertIn("a line that nodes share", err)
+
+    def test_a_transfer_crosses_about_once(self):
+        for head, writer, count in ("", "n1", 1000), ("", "n8", 200), ("config n8 single-copy = true", "n8", 200):
+            sent = self.sent(f"nodes 8\n{head}\naccess n4..n8 {self.LINE} shared\nat 90s publish *\n"
+                             f"at 240s publish {writer} {count} of 8000B\nexpect converged within 20s", 239, "shared_bytes")
+            self.assertIn(sent, range(8000 * count, 2 * 8000 * count), (head, writer))
+
+    def test_a_till_gets_its_neighbours_writes_directly(self):
+        self.play(f"nodes 5\nconfig n5 single-copy = true\naccess n4 n5 {self.LINE} shared\nat 90s publish n5\nwait 1s")
+        self.assertEqual([each["from"] for each in self.records("events.jsonl", "delivered") if each["node"] == "n4"], ["n5"])
+
+    def test_no_neighbour_delays_a_transfer_for_long(self):
+        """n2 has a slightly better line of its own, so it leads. n3 is compared with a run in which it cannot reach n2."""
+        faults = ["", "pause n2", "kill n2", "disk n2 full", "cut n1 <-> n2", "link n2 -> n3 bandwidth 100kbit/s",
+                  *(f"link n1 <-> n2 latency 20ms bandwidth {rate}" for rate in ("200kbit/s", "5Mbit/s"))]
+        for count, size in (600, 8000), (200, 60000):
+            def took_s(lan, fault, count=count, size=size):
+                return self.arrival_s("nodes 3\nlink n1 <-> n2 latency 20ms bandwidth 9Mbit/s\n"
+                                      f"link n1 <-> n3 latency 20ms bandwidth 8Mbit/s\n{lan}\nat 90s publish *\n"
+                                      f"at 240s publish n1 {count} of {size}B\nwait 3s\n{fault}\n"
+                                      "expect converged n1 n3 within 5m", "n3") - 240
+            alone = took_s("cut n2 <-> n3", "")
+            for fault in faults:
+                with self.subTest(size=size, fault=fault):
+                    self.assertLess(took_s("", fault), alone + max(2, alone / 5))
+
+
+if __name__ == "__main__":
+    labs.main()
