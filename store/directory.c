@@ -18,6 +18,7 @@
 #include "gossip/directory.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/host.h"
+#include "store/base/files.h"
 #include "store/base/lock.h"
 #include "store/inviter_file.h"
 #include "store/observer/file.h"
@@ -175,7 +176,7 @@ int directory_check_store(const char *path, const struct gossip_identity *identi
 
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
         snprintf(file, sizeof(file), "%s/%s", path, files[i].name);
-        if (faccessat(AT_FDCWD, file, files[i].mode, AT_EACCESS) < 0 && errno != ENOENT)
+        if (file_access(AT_FDCWD, file, files[i].mode) < 0 && errno != ENOENT)
             return complaint_of_errno(complaint, "cannot use", file, "check who may do that");
     }
     snprintf(file, sizeof(file), "%s/%s.lock", path, DIRECTORY_STORE);

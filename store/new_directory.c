@@ -11,6 +11,7 @@
 #include "gossip/base/options.h"
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
+#include "store/base/files.h"
 #include "store/base/new_file.h"
 
 /* The struct of the first version ends here. */
@@ -136,7 +137,7 @@ int new_directory_begin(struct new_directory *directory, bool founds)
     error = make_directory(directory);
     if (error == GOSSIP_OK)
         error = check_empty(directory, founds);
-    if (error == GOSSIP_OK && faccessat(directory->descriptor, ".", W_OK, AT_EACCESS) < 0)
+    if (error == GOSSIP_OK && file_access(directory->descriptor, ".", W_OK) < 0)
         error = complaint_of_given(&directory->complaint, "cannot write to", directory->path,
                                    "check who may write there");
     return error;

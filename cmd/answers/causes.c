@@ -163,6 +163,17 @@ const char *cause_of_callers(const struct subject *subject, struct telling *tell
 
     if (count == 0)
         return NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (!host_has_forged(subject->gossip, &addresses[i]))
+            continue;
+        gossip_address_to_text(&addresses[i], address);
+        text_print(
+            &telling->cause,
+            "datagrams from %s fail their checks, so they may be damaged or forged on their way",
+            address);
+        return "check the relays, tunnels and network cards on that path; this node has taken "
+               "nothing from those datagrams";
+    }
     text_add(&telling->cause, "nodes of another cluster call: their greetings come from ");
     for (size_t i = 0; i < count; i++) {
         gossip_address_to_text(&addresses[i], address);
@@ -209,6 +220,17 @@ const char *cause_of_revocations(const struct subject *subject, struct telling *
         revocations_add_lacking(subject, &telling->cause) == 0)
         return NULL;
     return "start or remove such members, and run `gossip wait revocations{dir}`";
+}
+
+const char *cause_of_holding_back(const struct subject *subject, struct telling *telling)
+{
+    const char *name = host_find_above_budget(subject->gossip);
+
+    if (!name)
+        return NULL;
+    text_print(&telling->cause,
+               "%s writes more than the budget lets this node take, so its events come late", name);
+    return "write less there, or raise --budget at all nodes";
 }
 
 const char *cause_of_budget(const struct subject *subject, struct telling *telling)

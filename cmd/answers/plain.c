@@ -42,6 +42,34 @@ void plain_folded(size_t count, const char *noun, struct text *ret_text)
     text_add(ret_text, "; --former lists them\n");
 }
 
+void plain_short_clock(const struct names *names, const struct gossip_vclock *clock, size_t width,
+                       struct text *ret_text)
+{
+    struct gossip_vclock shown = {0};
+    size_t used = strlen("{");
+    char *text = NULL;
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < clock->count && error >= 0; i++) {
+        if (names_is_folded(names, clock->authors[i]))
+            continue;
+        used += (size_t)snprintf(NULL, 0, "%s:%" PRIu64 " ", names_get(names, clock->authors[i]),
+                                 clock->counters[i]);
+        if (shown.count > 0 && used + (i + 1 < clock->count ? strlen(" +99") : 0) > width)
+            break;
+        error = gossip_vclock_set(&shown, clock->authors[i], clock->counters[i]);
+    }
+    if (error < 0 ||
+        gossip_vclock_to_text(&shown, names_write, (void *)(uintptr_t)names, &text) < 0)
+        ret_text->failed = true;
+    else if (shown.count == clock->count)
+        text_add(ret_text, text);
+    else
+        text_print(ret_text, "%.*s +%zu}", (int)strlen(text) - 1, text, clock->count - shown.count);
+    gossip_vclock_clear(&shown);
+    free(text);
+}
+
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text)
 {

@@ -210,6 +210,7 @@ static const struct row rows[] = {
     {WARNING_LIMIT, "store-max", .explain = cause_of_limit},
     {WARNING_REVOCATIONS, "revocations", .explain = cause_of_revocations},
     {WARNING_BUDGET, "outruns-budget", .explain = cause_of_budget},
+    {WARNING_HOLDING_BACK, "holds-back", .explain = cause_of_holding_back},
     {WARNING_AUTHORS, "authors", .explain = cause_of_authors},
     {WARNING_MEMBER, NULL, .explain = cause_of_any_progress},
 };

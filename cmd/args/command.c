@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cmd/args/defaults.h"
+#include "cmd/args/nearest.h"
 #include "cmd/args/service.h"
 #include "store/base/explanation.h"
 #include "cmd/base/text.h"
@@ -101,6 +102,8 @@ static const struct command_option *find_named(const struct command_line *line, 
     const struct command_option *option;
     size_t size = strcspn(word + 2, "=");
 
+    if (strcmp(word, "-v") == 0)
+        return find_exact(line->command, "verbose", strlen("verbose"));
     if (word[1] != '-')
         return word[1] == 'h' && !line->is_of_program ? &help : NULL;
     if (line->is_of_program)
@@ -111,8 +114,13 @@ static const struct command_option *find_named(const struct command_line *line, 
 
 static void refuse_option(struct command_line *line, const char *word)
 {
+    const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
+
     if (word[1] != '-' && find_exact(line->command, word + 1, strlen(word + 1)))
         command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
+    else if (meant && (word[1] == '-' || !line->command->takes_text))
+        command_line_refuse(line, "the option %.40s is not known; the nearest is --%s", word,
+                            meant);
     else if (line->command->takes_text)
         command_line_refuse(line,
                             "the option %.40s is not known or needs no value; before a key or text "

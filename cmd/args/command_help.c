@@ -101,8 +101,11 @@ void command_help(const struct command *command)
         printf("\n");
     if (!command->nowhere)
         print_option(&dir, width);
-    for (size_t i = 0; command->options && command->options[i].name; i++)
+    for (size_t i = 0; command->options && command->options[i].name; i++) {
+        if (command->options[i].heading)
+            printf("\n%s:\n", command->options[i].heading);
         print_option(&command->options[i], width);
+    }
     if (command->json)
         print_option(&json, width);
     printf("%s%s\nExamples:\n%s", command->notes ? "\n" : "", command->notes ? command->notes : "",

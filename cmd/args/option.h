@@ -46,8 +46,9 @@ struct command_option {
     bool merges;       /* Its values in a configuration file stay beside those given later. */
     const char *value; /* What help calls the option's value; NULL: it has none. */
     enum command_offer offers;
-    const char *words; /* Separated by spaces. */
-    const char *text;  /* What the option does, in one line of any length. */
+    const char *words;   /* Separated by spaces. */
+    const char *text;    /* What the option does, in one line of any length. */
+    const char *heading; /* In help, it begins a group with this title; or NULL. */
 
     option_reader *read; /* NULL: the verb looks only at line->given. */
     size_t offset;       /* Of its field. Without a field, read gets the whole struct. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/args/nearest.h"
 #include "cmd/base/input.h"
 #include "cmd/base/text_file.h"
 #include "gossip/base/array.h"
@@ -57,28 +58,6 @@ static int add(struct settings *settings, const struct command_line *line)
 
 /* ---- Files. ---- */
 
-/* How many letters one must add, remove or change to turn name into word (Levenshtein). */
-static size_t distance(const char *name, const char *word)
-{
-    size_t row[NAME_SIZE + 1];
-    size_t size = strnlen(word, NAME_SIZE);
-
-    for (size_t j = 0; j <= size; j++)
-        row[j] = j;
-    for (size_t i = 0; name[i]; i++) {
-        size_t diagonal = row[0]++;
-
-        for (size_t j = 1; j <= size; j++) {
-            size_t changed = diagonal + (name[i] != tolower((unsigned char)word[j - 1]));
-            size_t moved = 1 + (row[j] < row[j - 1] ? row[j] : row[j - 1]);
-
-            diagonal = row[j];
-            row[j] = changed < moved ? changed : moved;
-        }
-    }
-    return row[size];
-}
-
 static bool may_stand_in_file(const struct command_option *option)
 {
     return option == &command_option_dir || (option->read && option->read != settings_read_file);
@@ -89,7 +68,8 @@ static void refuse_name(struct command_line *line, const char *name)
     const char *nearest = command_option_dir.name;
 
     for (const struct command_option *option = line->command->options; option->name; option++)
-        if (may_stand_in_file(option) && distance(option->name, name) < distance(nearest, name))
+        if (may_stand_in_file(option) &&
+            nearest_distance(option->name, name) < nearest_distance(nearest, name))
             nearest = option->name;
     command_line_refuse(line, "there is no setting \"%.*s\"; the nearest is %s", NAME_SIZE, name,
                         nearest);

@@ -106,6 +106,7 @@ int loop_run_gossip(struct gossip_server *server, bool is_last)
     if (error == GOSSIP_OK)
         give_memory_back(server);
     server_log_notices(server);
+    verbose_run(server->verbose);
     shares_tend(server->api, server->log);
     for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
         if (server->doors[i].http)

@@ -23,6 +23,7 @@
 #include "cmd/server/server_log.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
+#include "store/base/files.h"
 #include "store/sqlite/sqlite.h"
 #include "transport/address.h"
 #include "transport/faults.h"
@@ -162,8 +163,7 @@ static int check_shared(const struct gossip_server *server, const struct door *d
             return GOSSIP_ERR_INVALID;
         }
     }
-    if (server->options.is_check &&
-        faccessat(door->directory.descriptor, ".", W_OK, AT_EACCESS) < 0)
+    if (server->options.is_check && file_access(door->directory.descriptor, ".", W_OK) < 0)
         return complain_of_errno("cannot write to", door->directory.path, "check who may do that");
     served = server->is_running ? 0 : is_served(&door->directory);
     if (served <= 0)
@@ -276,6 +276,8 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
     error = notices_copy_from_now(server->gossip);
     if (error == GOSSIP_OK)
         error = log_open(options->log_fd, options->log_format, gossip_system_time(), &server->log);
+    if (error == GOSSIP_OK && options->is_verbose)
+        error = verbose_open(server->gossip, server->log, &server->verbose);
     if (error == GOSSIP_OK)
         error = api_create(
             &(struct api_options){.gossip = server->gossip,
@@ -348,7 +350,7 @@ static int open_joins(struct gossip_server *server, struct node_options *options
     if (error == GOSSIP_OK)
         error = joins_add_ways(server->joins, &server->inviter_file);
     if (error == GOSSIP_OK &&
-        faccessat(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
+        file_access(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK) == 0)
         joins_note_founder(server->joins);
     return error;
 }
@@ -488,6 +490,7 @@ static void close_node(struct gossip_server *server)
         http_close(server->doors[i].http);
     api_destroy(server->api);
     tokens_close(server->tokens);
+    verbose_close(server->verbose);
     log_close(server->log);
     for (size_t i = 0; i < API_ASKERS; i++) {
         struct door *door = &server->doors[i];

@@ -15,6 +15,7 @@
 #include "cmd/server/node/syncer.h"
 #include "cmd/server/node/troubles.h"
 #include "cmd/server/node/turns.h"
+#include "cmd/server/node/verbose.h"
 #include "gossip/format/datagram.h"
 #include "gossip/server.h"
 #include "store/base/process.h"
@@ -59,6 +60,7 @@ struct gossip_server {
     struct gossip_saver *saver;
     struct gossip *gossip;
     struct log *log;
+    struct verbose *verbose; /* NULL without --verbose. */
     struct api *api;
     struct door doors[API_ASKERS];
     uint64_t doors_ms; /* When to look at their sockets again. */

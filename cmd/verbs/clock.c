@@ -15,7 +15,7 @@ static const struct command_option clock_options[] = {
 const struct command command_clock = {
     .name = "clock",
     .group = GROUP_EVENTS,
-    .summary = "show the clock: how many events of each author are here",
+    .summary = "show the vector clock: how many events of each author are here",
     .usage = "[--dir D] [--token] [--former | --short] [--json]",
     .text =
         "Shows the number of the last event of each author that this node has. Works on a running\n"

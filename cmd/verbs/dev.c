@@ -31,12 +31,14 @@ struct dev_node {
     char directory[PATH_SIZE];
     char log[PATH_SIZE];
     char address[GOSSIP_ADDRESS_TEXT_MAX];
-    pid_t pid; /* 0: not running. */
+    pid_t pid;  /* 0: not running. */
+    long shown; /* Bytes of its log that --verbose has read. */
 };
 
 struct dev {
     char *root; /* The temporary directory; NULL: not made yet. */
     unsigned count;
+    bool is_verbose;
     struct dev_node nodes[NODES_MAX];
 };
 
@@ -99,6 +101,7 @@ static enum exit_code start_node(struct dev *dev, unsigned index, bool *ret_ende
                                node->directory,
                                "--listen",
                                listen,
+                               dev->is_verbose ? "--verbose" : "--verbose=no",
                                index ? "--join" : NULL,
                                dev->nodes[0].address,
                                NULL};
@@ -256,14 +259,36 @@ static void show(const struct dev *dev, bool json)
     fflush(stdout);
 }
 
+/* Copies the new lines of a node's log to standard error, with its name and the time of day. */
+static void show_log(struct dev_node *node, unsigned index)
+{
+    FILE *file = fopen(node->log, "re");
+    char line[4096];
+
+    if (!file)
+        return;
+    if (fseek(file, node->shown, SEEK_SET) == 0) {
+        while (fgets(line, sizeof(line), file) && strchr(line, '\n')) {
+            const char *event = strstr(line, " event=");
+
+            node->shown += (long)strlen(line);
+            if (event && strchr(line, 'T'))
+                fprintf(stderr, "%.13s n%u %s", strchr(line, 'T') + 1, index + 1, event + 1);
+        }
+    }
+    fclose(file);
+}
+
 /* Prints when a node has ended. Returns when a signal asks us to end. */
 static void stay(struct dev *dev, bool json)
 {
-    while (!is_told_to_end(-1)) {
+    while (!is_told_to_end(dev->is_verbose ? LOOK_MS : -1)) {
         for (unsigned i = 0; i < dev->count; i++) {
             struct dev_node *node = &dev->nodes[i];
             int status;
 
+            if (dev->is_verbose)
+                show_log(node, i);
             if (node->pid == 0 || waitpid(node->pid, &status, WNOHANG) != node->pid)
                 continue;
             node->pid = 0;
@@ -289,7 +314,7 @@ static enum exit_code run(struct command_line *line)
     bool ended;
 
     dev.count = NODES_DEFAULT;
-    if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 1))
+    if (!command_line_read(line, &dev) || !command_line_check_arguments(line, 0, 1))
         return line->code;
     if (line->count > 0) {
         char *end;
@@ -314,11 +339,20 @@ static enum exit_code run(struct command_line *line)
     return code == EXIT_OK ? ending : code;
 }
 
+static const struct command_option options[] = {
+    {.name = "verbose",
+     OPTION_FLAG(struct dev, is_verbose),
+     .since = 8,
+     .text = "also -v: show the nodes' digest exchanges, pulls and saved clocks on standard error"},
+    {.name = NULL},
+};
+
 const struct command command_dev = {
     .name = "dev",
     .group = GROUP_RUN,
     .summary = "run temporary nodes to try things with",
-    .usage = "[--json] [N]",
+    .usage = "[--verbose] [--json] [N]",
+    .options = options,
     .text =
         "Makes N nodes (3, at most 20) of a new cluster in a temporary directory, runs them on\n"
         "127.77.0.1, 127.77.0.2 and so on, and prints commands to try. Ctrl-C ends the nodes and\n"
@@ -331,7 +365,7 @@ const struct command command_dev = {
         "The directory is in TMPDIR, else in /tmp. Each node's log is beside its directory, as\n"
         "n1.log.\n",
     .examples = "  gossip dev\n"
-                "  gossip dev 5\n"
+                "  gossip dev --verbose 5\n"
                 "  TMPDIR=/var/tmp gossip dev --json 1\n",
     .run = run,
 };

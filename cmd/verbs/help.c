@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/args/nearest.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "gossip/gossip.h"
@@ -201,7 +202,11 @@ static const struct {
 static void print_help(void)
 {
     printf(
-        "gossip: nodes that publish signed events to each other, and know which came before which\n"
+        "gossip: nodes that gossip signed events over UDP, and know which came before which\n"
+        "\n"
+        "Each event carries a vector clock, which its node saves to SQLite and reloads after a\n"
+        "restart. Nodes exchange digests periodically (anti-entropy), and pull what they lack.\n"
+        "`gossip dev --verbose` shows that at work.\n"
         "\n"
         "usage: gossip VERB [--dir D] ...     `gossip help VERB` explains a verb, with examples\n");
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
@@ -218,25 +223,22 @@ static void print_help(void)
     printf("\nExamples:\n"
            "  gossip init\n"
            "  gossip node &\n"
+           "  gossip wait up\n"
            "  gossip put greeting hello\n"
            "  gossip get greeting\n");
 }
 
 enum exit_code command_refuse_verb(const char *name)
 {
-    static const char *const meant[][2] = {{"set", "put"},    {"ls", "keys"},   {"list", "keys"},
-                                           {"del", "delete"}, {"rm", "delete"}, {"start", "node"}};
+    const char *meant = nearest_verb(commands, command_count, name);
     struct text escaped = {0};
 
-    for (size_t i = 0; i < sizeof(meant) / sizeof(meant[0]); i++) {
-        if (strcmp(name, meant[i][0]) == 0) {
-            complain("there is no verb \"%s\"; did you mean `gossip %s`?", name, meant[i][1]);
-            return EXIT_USAGE;
-        }
-    }
     text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
-    complain("there is no verb \"%s\"; verbs come first, and `gossip help` lists them",
-             escaped.data ? escaped.data : "");
+    name = escaped.data ? escaped.data : "";
+    if (meant && *name != '-')
+        complain("there is no verb \"%s\"; did you mean `gossip %s`?", name, meant);
+    else
+        complain("there is no verb \"%s\"; verbs come first, and `gossip help` lists them", name);
     text_clear(&escaped);
     return EXIT_USAGE;
 }

@@ -20,6 +20,7 @@
 #include "cmd/server/invite/new_node.h"
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
+#include "store/base/files.h"
 
 /* Reads the cluster's key from cluster_path, or makes one if that is NULL. */
 enum { TIMEOUT_MAX_MS = 3600 * 1000 };
@@ -50,7 +51,7 @@ static int make_folder(int parent, const char *name)
         setfsuid(0);
         setfsgid(getegid());
     }
-    return failure != 0 && faccessat(parent, name, F_OK, 0) < 0 ? failure : 0;
+    return failure != 0 && file_access(parent, name, F_OK) < 0 ? failure : 0;
 }
 
 /* A new user may lack the folders above the default directory. Prints an error. */

@@ -111,6 +111,9 @@ const struct command command_node = {
     .group = GROUP_RUN,
     .summary = "run a node in the foreground",
     .text =
+        "A node signs its events, and saves its vector clock with each. It pushes them to its\n"
+        "peers, and exchanges digests with them to find what is missing.\n"
+        "\n"
         "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. It\n"
         "listens on UDP port 7001 unless you give --listen. Its log goes to standard error, and\n"
         "the first line, event=ready, has the address and the directory.\n"

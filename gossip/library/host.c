@@ -149,6 +149,11 @@ int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
     return queue_pop_result(gossip, REQUESTER_SERVER, ret_result);
 }
 
+void host_set_onlooker(struct gossip *gossip, struct onlooker onlooker)
+{
+    gossip->node->lasting.onlooker = onlooker;
+}
+
 void host_note_observer(struct gossip *gossip)
 {
     pace_note_observer(gossip->node);

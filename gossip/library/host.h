@@ -17,6 +17,7 @@
 #include "gossip/reader.h"
 #include "gossip/renewal.h"
 #include "gossip/state/abilities.h"
+#include "gossip/state/activity.h"
 #include "gossip/values.h"
 
 /* ---- Running a node. ---- */
@@ -143,6 +144,14 @@ void host_ask_members(struct gossip *gossip);
 
 /* As gossip_received_by() or gossip_received_directly_by(), but the node asks nobody for it. */
 int host_count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct);
+
+/* As symptoms_has_forged(). */
+bool host_has_forged(const struct gossip *gossip, const struct gossip_address *address);
+
+/* The name of a member whose events our budget is holding back, lent; or NULL. */
+const char *host_find_above_budget(const struct gossip *gossip);
+
+void host_set_onlooker(struct gossip *gossip, struct onlooker onlooker);
 
 /* As pace_note_observer(). */
 void host_note_observer(struct gossip *gossip);

@@ -1,5 +1,7 @@
 #include "gossip/members/symptoms.h"
 
+#include <string.h>
+
 #include "gossip/base/least.h"
 #include "gossip/state/rtt.h"
 
@@ -199,6 +201,23 @@ void symptoms_note_caller(struct gossip_node *node, const struct gossip_address 
         count_hello(node, place, address);
     else if (place != NULL)
         place->count = 0;
+}
+
+void symptoms_note_forged(struct gossip_node *node, const struct gossip_address *address)
+{
+    if (symptoms_has_forged(node, address))
+        return;
+    memmove(node->forgers + 1, node->forgers, sizeof(node->forgers) - sizeof(*node->forgers));
+    node->forgers[0] = *address;
+}
+
+bool symptoms_has_forged(const struct gossip_node *node, const struct gossip_address *address)
+{
+    for (size_t i = 0; i < CALLERS_KEPT; i++) {
+        if (address_equal(&node->forgers[i], address))
+            return true;
+    }
+    return false;
 }
 
 size_t symptoms_foreign_callers(const struct gossip_node *node,

@@ -152,6 +152,7 @@ static int note_above(struct gossip_node *node, uint32_t peer, enum gossip_budge
     struct peer_budget *own = &node->peers.items[peer]->budget;
 
     node->lasting.above[budget]++;
+    own->above_ms = node->now_ms + MINUTE_MS;
     if (own->was_told[budget] && node->now_ms - own->told_ms[budget] < TOLD_EVERY_MS)
         return GOSSIP_OK;
     own->was_told[budget] = true;
@@ -328,6 +329,8 @@ bool budget_postpones_author(struct gossip_node *node, uint32_t source,
         if (has_room(node, peer, source, GOSSIP_BUDGET_EVENTS) &&
             has_room(node, peer, source, GOSSIP_BUDGET_BYTES))
             return false;
+        if (peer != NO_PEER)
+            node->peers.items[peer]->budget.above_ms = node->now_ms + MINUTE_MS;
     } else {
         postponed = find_postponed(&node->budgets, id);
         if (postponed == NULL || has_room(node, postponed->peer, source, postponed->budget))

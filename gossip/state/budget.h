@@ -26,6 +26,7 @@ struct peer_budget {
     struct bucket brought[GOSSIP_BUDGETS];
     bool was_told[GOSSIP_BUDGETS];    /* Whether the user was told that a budget was used up. */
     uint64_t told_ms[GOSSIP_BUDGETS]; /* When the user was last told. */
+    uint64_t above_ms;                /* Until then it counts as held back. */
 };
 
 /* An author or a certificate that had no room. Do not ask for it until there is room. */

@@ -9,6 +9,7 @@
 #include "gossip/base/random.h"
 #include "gossip/node.h"
 #include "gossip/publish/reissue.h"
+#include "gossip/state/activity.h"
 #include "gossip/state/assembly.h"
 #include "gossip/state/batch.h"
 #include "gossip/state/contexts.h"
@@ -51,6 +52,7 @@ struct lasting {
     enum supply supply;             /* As of the last batch that was saved. */
     enum floor_reason floor_reason; /* Why the last floor was taken. */
     struct bucket seeks;            /* The allowance of hellos that seek lost members. */
+    struct onlooker onlooker;
     /* How far raise_apply_lists() has come, since floor_marks.taken has been this. */
     struct applied {
         uint64_t taken;
@@ -460,6 +462,7 @@ struct gossip_node {
     struct amnesia amnesia;
     struct clone clone;
     struct vain_hellos callers[CALLERS_KEPT]; /* Of other clusters: members/symptoms.c. */
+    struct gossip_address forgers[CALLERS_KEPT];
     struct skew skew;
     struct pace pace;
     struct turns turns;

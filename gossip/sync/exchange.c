@@ -222,6 +222,9 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
         is_following = !in_step && light_is_under_way(node, peer);
     }
     peer_note_comparison(peer, in_step, is_following);
+    activity_exchange(&node->lasting.onlooker,
+                      digest->step == STEP_OPEN ? ACTIVITY_ANSWER : ACTIVITY_EXCHANGE, peer->number,
+                      in_step ? "in-step" : "differs");
     peer->in_step_ms = node->now_ms;
     peer_cancel_check(peer); /* If the peer lacks events, they are on their way. */
     peer->in_step_number = node->delivery;

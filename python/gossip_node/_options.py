@@ -46,6 +46,7 @@ class Options(TypedDict, total=False):
     lan: bool | None
     probe_period: Time
     single_copy: bool | None
+    verbose: bool | None
 
 
 AllOptions = Options  # Its name in 0.6.0.

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "gossip/base/least.h"
@@ -390,4 +391,12 @@ char *file_beside(const char *path, const char *ending)
     if (text != NULL)
         snprintf(text, size, "%s%s", path, ending);
     return text;
+}
+
+int file_access(int directory, const char *name, int mode)
+{
+    int result = faccessat(directory, name, mode, AT_EACCESS);
+
+    return result < 0 && errno == EPERM ? (int)syscall(SYS_faccessat, directory, name, mode)
+                                        : result;
 }

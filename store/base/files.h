@@ -122,6 +122,10 @@ char *file_anchor(const struct file_system *files, const char *path);
 /* The same for a real file whose links are to be followed anew each time. */
 char *file_absolute(const char *path);
 
+/* As faccessat(). Older container runtimes refuse the system call that glibc uses for it, so this
+ * also tries the one before. */
+int file_access(int directory, const char *name, int mode);
+
 /* Ends the explanation of a FULL that is no full disk. */
 #define FILE_NO_DESCRIPTOR "the process has no free descriptor"
 

@@ -144,9 +144,9 @@ struct owner node_files_owner(const char *path)
 
 bool node_files_have_only_socket(int directory)
 {
-    return faccessat(directory, DIRECTORY_SOCKET, F_OK, 0) == 0 &&
-           faccessat(directory, DIRECTORY_KEY, F_OK, 0) < 0 &&
-           faccessat(directory, DIRECTORY_STORE, F_OK, 0) < 0;
+    return file_access(directory, DIRECTORY_SOCKET, F_OK) == 0 &&
+           file_access(directory, DIRECTORY_KEY, F_OK) < 0 &&
+           file_access(directory, DIRECTORY_STORE, F_OK) < 0;
 }
 
 int node_files_has(int directory, const char *path, const char *name, struct complaint *complaint)
@@ -163,9 +163,9 @@ int node_files_has(int directory, const char *path, const char *name, struct com
 
 bool node_files_are_shared(int directory)
 {
-    return faccessat(directory, DIRECTORY_SHARED, F_OK, 0) == 0 &&
-           faccessat(directory, DIRECTORY_KEY, F_OK, 0) < 0 &&
-           faccessat(directory, DIRECTORY_STORE, F_OK, 0) < 0;
+    return file_access(directory, DIRECTORY_SHARED, F_OK) == 0 &&
+           file_access(directory, DIRECTORY_KEY, F_OK) < 0 &&
+           file_access(directory, DIRECTORY_STORE, F_OK) < 0;
 }
 
 void node_files_tell_rescued(const char *store, struct explanation *ret_explanation)

@@ -168,7 +168,7 @@ OTHER_USERS = {
 FIELD_OWNERS = {
     "node": ["gossip_node"],
     "start": ["boot", "since_start.has_begun", "since_start.ms", "since_start.was_away"],
-    "library/host": ["lasting.without"],
+    "library/host": ["lasting.without", "lasting.onlooker"],
     "library/service": ["lasting.has_waited", "lasting.supply", "lasting.start"],
     "library/disk/room": ["room", "quota"],
     "library/disk/retry": ["retry"],
@@ -208,7 +208,7 @@ FIELD_OWNERS = {
     "members/renewals": ["keyring.cluster", "keyring.missed_generation"],
     "members/revocations": ["revocations", "holdings.records", "holdings.revocations"],
     "members/standing": ["own_standing", "peers.out_count"],
-    "members/symptoms": ["symptoms", "answerer", "vain_hellos", "gossip_node.callers"],
+    "members/symptoms": ["symptoms", "answerer", "vain_hellos", "gossip_node.callers", "gossip_node.forgers"],
     "members/taken_back": ["gossip_node.has_unnamed"],
     "publish/branch_fetch": ["branch_fetch", "reissue.fetches", "reissue.fetch_count", "reissue.fetching",
                              "reissue.seeks", "reissue.seek_ms"],

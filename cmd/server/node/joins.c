@@ -165,7 +165,7 @@ static void ask(struct joins *joins, struct join *join)
 
     join->is_asked = joins->around->ask(joins->around, number, join->text) == GOSSIP_OK;
     if (!join->is_asked)
-        join->due_ms = now(joins) + LOOKUP_MAX_MS; /* No memory or no thread now. */
+        join->due_ms = now(joins) + LOOKUP_MAX_MS; /* No memory now. */
 }
 
 static uint64_t look_up_ms(const struct joins *joins, const struct join *join)

@@ -317,8 +317,9 @@ void log_add_address(struct log *log, enum field field, const struct gossip_addr
 
 /* ---- Budgets and lost lines. ---- */
 
-/* A token bucket for each message, so that frequent messages do not crowd out others. */
-static bool is_allowed(struct log *log, enum message message)
+/* A token bucket for each message, so that frequent messages do not crowd out others. Returns how
+ * many lines it allows now. */
+static uint64_t refill(struct log *log, enum message message)
 {
     const struct message_budget *budget = message_row(message)->budget;
     struct kind *kind = &log->kinds[message];
@@ -326,15 +327,20 @@ static bool is_allowed(struct log *log, enum message message)
     uint64_t now = now_ms(log);
     uint64_t passed = now - kind->at_ms < full ? now - kind->at_ms : full;
 
-    if (budget->burst == 0)
-        return true;
     kind->allowed += passed * budget->per_second;
     if (kind->allowed > full)
         kind->allowed = full;
     kind->at_ms = now;
-    if (kind->allowed < 1000)
+    return kind->allowed / 1000;
+}
+
+static bool is_allowed(struct log *log, enum message message)
+{
+    if (message_row(message)->budget->burst == 0)
+        return true;
+    if (refill(log, message) == 0)
         return false;
-    kind->allowed -= 1000;
+    log->kinds[message].allowed -= 1000;
     return true;
 }
 
@@ -344,6 +350,14 @@ static void lose(struct log *log, enum message message)
 
     if (kind->lost++ == 0)
         kind->lost_ms = now_ms(log);
+}
+
+bool log_admits(struct log *log, enum message message, size_t waiting)
+{
+    if (refill(log, message) > waiting)
+        return true;
+    lose(log, message);
+    return false;
 }
 
 static void tell_lost(struct log *log, enum message message)

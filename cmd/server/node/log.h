@@ -34,6 +34,10 @@ void log_add_number(struct log *log, enum field field, uint64_t value);
 void log_add_address(struct log *log, enum field field, const struct gossip_address *address);
 void log_end(struct log *log);
 
+/* For a message with a limit, of which so many lines wait to be made: whether one more would be
+ * written. If not, it counts as lost. */
+bool log_admits(struct log *log, enum message message, size_t waiting);
+
 /* Writes the line for a notice of the library. author is the name of the notice's author. text is
  * the notice's, or for a full disk the store's explanation. */
 void log_notice(struct log *log, const struct gossip_notice *notice, const char *author,

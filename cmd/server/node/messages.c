@@ -17,6 +17,7 @@ static const struct message_budget few = {.burst = 20, .per_second = 1};
 static const struct message_budget lists = {.burst = 10000, .per_second = 100};
 
 #define BIT(name) (UINT32_C(1) << FIELD_##name)
+_Static_assert(FIELDS <= 32, "a row has one bit for each field");
 
 static const struct message_row messages[MESSAGES] = {
     [MESSAGE_READY] = {"ready", LEVEL_INFO, &all,
@@ -102,6 +103,11 @@ static const struct message_row messages[MESSAGES] = {
                             BIT(SOCKET) | BIT(KIND) | BIT(COUNT) | BIT(NEXT), 0},
     [MESSAGE_GROUP_LOCKED_OUT] = {"group-locked-out", LEVEL_WARN, &all, BIT(DIR) | BIT(NEXT), 0},
     [MESSAGE_SLOW_TURN] = {"slow-turn", LEVEL_INFO, &few, BIT(KIND) | BIT(TOOK_MS), 0},
+    [MESSAGE_EXCHANGE] = {"exchange", LEVEL_INFO, &many, BIT(NODE) | BIT(BY) | BIT(OUTCOME), 0},
+    [MESSAGE_PULLING] = {"pull", LEVEL_INFO, &many, BIT(NODE), BIT(EVENTS) | BIT(COUNT)},
+    [MESSAGE_CLOCK_SAVED] = {"clock-saved", LEVEL_INFO, &many, BIT(RAISED), BIT(CLOCK)},
+    [MESSAGE_DATAGRAM_REFUSED] = {"datagram-refused", LEVEL_INFO, &few, BIT(ADDRESS) | BIT(REASON),
+                                  0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
     [MESSAGE_LINES_LOST] = {"lines-lost", LEVEL_WARN, &all, BIT(KIND) | BIT(COUNT), 0},
 };
@@ -119,9 +125,10 @@ static const struct field_row fields[FIELDS] = {
     [FIELD_KIND] = {"kind", false},         [FIELD_HTTP] = {"http", false},
     [FIELD_JOIN] = {"join", false},         [FIELD_KEY] = {"key", false},
     [FIELD_BUDGET] = {"budget", false},     [FIELD_PAGE] = {"page", false},
-    [FIELD_API] = {"api", false},           [FIELD_VALUE] = {"value", false},
-    [FIELD_FILE] = {"file", false},         [FIELD_SOCKET] = {"socket", false},
-    [FIELD_TOOK_MS] = {"took_ms", true},
+    [FIELD_OUTCOME] = {"outcome", false},   [FIELD_EVENTS] = {"events", false},
+    [FIELD_RAISED] = {"raised", false},     [FIELD_API] = {"api", false},
+    [FIELD_VALUE] = {"value", false},       [FIELD_FILE] = {"file", false},
+    [FIELD_SOCKET] = {"socket", false},     [FIELD_TOOK_MS] = {"took_ms", true},
 };
 
 static const struct level_row levels[] = {

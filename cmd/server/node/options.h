@@ -44,6 +44,7 @@ struct node_options {
     const char *faults; /* A file with faults to set at the start; or NULL. */
     unsigned without;   /* Bits of enum without. */
     enum log_format log_format;
+    bool is_verbose;
 };
 
 extern const struct command_option node_option_table[];

@@ -233,6 +233,22 @@ struct host_symptoms host_symptoms(const struct gossip *gossip, size_t index)
     return (struct host_symptoms){.cut_off_at = &two[two[0].boot_id == peer->boot_id].address};
 }
 
+bool host_has_forged(const struct gossip *gossip, const struct gossip_address *address)
+{
+    return symptoms_has_forged(gossip->node, address);
+}
+
+const char *host_find_above_budget(const struct gossip *gossip)
+{
+    const struct peers *peers = &gossip->node->peers;
+
+    for (size_t i = 0; i < peers->current_count; i++) {
+        if (peers->items[peers->current[i]]->budget.above_ms > handle_now_ms(gossip))
+            return peers->items[peers->current[i]]->certificate.name;
+    }
+    return NULL;
+}
+
 size_t host_foreign_callers(const struct gossip *gossip,
                             struct gossip_address ret_addresses[HOST_CALLERS_MAX])
 {

@@ -350,6 +350,7 @@ int liveness_review(struct gossip_node *node, uint32_t number)
         node->now_ms - peer->asked_ms < liveness_patience(node, peer))
         return GOSSIP_OK;
     peer_end_exchange(peer);
+    activity_exchange(&node->lasting.onlooker, ACTIVITY_EXCHANGE, number, "unanswered");
     /* The peer is there, and the exchange probably waits in a queue. But the first one is lost if a
      * welcome of ours has overtaken it, and readiness waits for its answer. */
     if (flow_busy_until(node, peer) > node->now_ms) {

@@ -202,11 +202,31 @@ static void plan_need(struct gossip_node *node, struct peer *peer, const struct 
     claims_add(node, peer, want);
 }
 
+static int send_pull(struct gossip_node *node, const struct peer *peer,
+                     const struct wire_pull *pull)
+{
+    const struct onlooker *onlooker = &node->lasting.onlooker;
+    uint8_t message[GOSSIP_PLAIN_MAX];
+    size_t size = wire_encode_pull(pull, message, sizeof(message) - 1);
+
+    assert(size > 0);
+    if (onlooker->note != NULL) {
+        struct activity activity = {ACTIVITY_PULL, peer->number,
+                                    .records = pull->records.size / GOSSIP_ID_SIZE};
+
+        for (const struct wire_want *want = pull->wants; want < pull->wants + pull->want_count;
+             want++)
+            activity_add(&activity, authors_find(&node->authors, want->author), want->first,
+                         want->last);
+        onlooker->note(onlooker->context, &activity);
+    }
+    return node_send(node, peer->number, MESSAGE_PULL, message, size);
+}
+
 int pull_aside(struct gossip_node *node, struct peer *peer, const struct need *needs, size_t count)
 {
     struct plan plan = {.message = {.events = FLOW_PULL_EVENTS, .size = GOSSIP_WINDOW_BYTES_MIN},
                         .room = WANTS_ROOM};
-    uint8_t message[GOSSIP_PLAIN_MAX];
 
     if (peer->pull.count - peer->pull.received <= FEW_PARTS || peer->pull.is_paced ||
         !peer_is_far(peer) || !peer_can(peer, CAN_ANSWER_SIDE_PULLS) ||
@@ -222,8 +242,7 @@ int pull_aside(struct gossip_node *node, struct peer *peer, const struct need *n
     if (plan.message.want_count == 0)
         return GOSSIP_OK;
     peer->pull.aside_ms = node->now_ms + peer_patience(peer);
-    return node_send(node, peer->number, MESSAGE_PULL, message,
-                     wire_encode_pull(&plan.message, message, sizeof(message) - 1));
+    return send_pull(node, peer, &plan.message);
 }
 
 int pull_begin(struct gossip_node *node, uint32_t number, const struct need *needs, size_t count,
@@ -232,9 +251,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     struct peer *peer = node->peers.items[number];
     struct plan plan = {.room = WANTS_ROOM};
     struct need paced[NEEDS_MAX];
-    uint8_t message[GOSSIP_PLAIN_MAX];
     bool is_waiting;
-    size_t size;
 
     if (node->space.is_read_only || peer->state != GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
@@ -273,8 +290,6 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     random_bytes(&node->random, (uint8_t *)&plan.message.request, sizeof(plan.message.request));
     plan.message.events = FLOW_PULL_EVENTS;
     plan.message.size = (uint32_t)peer->window_bytes;
-    size = wire_encode_pull(&plan.message, message, sizeof(message) - 1);
-    assert(size > 0);
 
     peer->pull.open = true;
     peer->pull.request = plan.message.request;
@@ -293,7 +308,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     if (is_waiting)
         records_first_hurry(node, peer);
     node->stats.pulls++;
-    return node_send(node, number, MESSAGE_PULL, message, size);
+    return send_pull(node, peer, &plan.message);
 }
 
 void pull_note_progress(struct gossip_node *node)

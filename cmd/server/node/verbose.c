@@ -1,0 +1,155 @@
+#include "cmd/server/node/verbose.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "gossip/library/host.h"
+
+enum {
+    ACTIVITIES_MAX = 400, /* More than the log takes at once of these four kinds. */
+    CLOCK_WIDTH = 100,
+};
+
+struct verbose {
+    struct gossip *gossip;
+    struct log *log;
+    size_t waiting[MESSAGES];
+    const struct activity *last_save; /* The present clock is that of this activity; or NULL. */
+    size_t count;
+    struct activity activities[ACTIVITIES_MAX];
+};
+
+static void note(void *context, const struct activity *activity)
+{
+    static const enum message messages[] = {[ACTIVITY_EXCHANGE] = MESSAGE_EXCHANGE,
+                                            [ACTIVITY_ANSWER] = MESSAGE_EXCHANGE,
+                                            [ACTIVITY_PULL] = MESSAGE_PULLING,
+                                            [ACTIVITY_SAVE] = MESSAGE_CLOCK_SAVED,
+                                            [ACTIVITY_REFUSAL] = MESSAGE_DATAGRAM_REFUSED};
+    struct verbose *verbose = context;
+    enum message message = messages[activity->kind];
+    bool is_kept = log_admits(verbose->log, message, verbose->waiting[message]);
+
+    assert(verbose->count < ACTIVITIES_MAX);
+    if (activity->kind == ACTIVITY_SAVE)
+        verbose->last_save = is_kept ? &verbose->activities[verbose->count] : NULL;
+    if (is_kept) {
+        verbose->waiting[message]++;
+        verbose->activities[verbose->count++] = *activity;
+    }
+}
+
+int verbose_open(struct gossip *gossip, struct log *log, struct verbose **ret_verbose)
+{
+    struct verbose *verbose = calloc(1, sizeof(*verbose));
+
+    if (!verbose)
+        return GOSSIP_ERR_NOMEM;
+    verbose->gossip = gossip;
+    verbose->log = log;
+    host_set_onlooker(gossip, (struct onlooker){note, verbose});
+    *ret_verbose = verbose;
+    return GOSSIP_OK;
+}
+
+void verbose_close(struct verbose *verbose)
+{
+    if (verbose)
+        host_set_onlooker(verbose->gossip, (struct onlooker){0});
+    free(verbose);
+}
+
+static void add_text(struct log *log, enum field field, struct text *text)
+{
+    log_add(log, field, text->failed ? "?" : text->data);
+    text_clear(text);
+}
+
+static void add_ranges(struct log *log, enum field field, const struct names *names,
+                       const struct activity *activity)
+{
+    struct text text = {0};
+
+    for (size_t i = 0; i < activity->count && i < ACTIVITY_RANGES; i++) {
+        const struct activity_range *range = &activity->ranges[i];
+
+        text_print(&text, "%s%s:%" PRIu64, i > 0 ? " " : "",
+                   names && range->author < names_count(names) ? names_get(names, range->author)
+                                                               : "?",
+                   range->first);
+        if (range->last > range->first)
+            text_print(&text, "..%" PRIu64, range->last);
+    }
+    if (activity->count > ACTIVITY_RANGES)
+        text_print(&text, " +%zu", activity->count - ACTIVITY_RANGES);
+    add_text(log, field, &text);
+}
+
+static void add_peer(const struct verbose *verbose, const struct activity *activity)
+{
+    struct gossip_peer peer;
+
+    log_add(verbose->log, FIELD_NODE,
+            host_peer(verbose->gossip, activity->peer, &peer) < 0 ? "?" : peer.name);
+}
+
+static void write_line(const struct verbose *verbose, const struct names *names,
+                       const struct activity *activity)
+{
+    struct log *log = verbose->log;
+    struct text clock = {0};
+
+    switch (activity->kind) {
+    case ACTIVITY_EXCHANGE:
+    case ACTIVITY_ANSWER:
+        log_begin(log, MESSAGE_EXCHANGE);
+        add_peer(verbose, activity);
+        log_add(log, FIELD_BY, activity->kind == ACTIVITY_EXCHANGE ? "self" : "peer");
+        log_add(log, FIELD_OUTCOME, activity->outcome);
+        break;
+    case ACTIVITY_PULL:
+        log_begin(log, MESSAGE_PULLING);
+        add_peer(verbose, activity);
+        if (activity->count > 0)
+            add_ranges(log, FIELD_EVENTS, names, activity);
+        if (activity->records > 0)
+            log_add_number(log, FIELD_COUNT, activity->records);
+        break;
+    case ACTIVITY_SAVE:
+        log_begin(log, MESSAGE_CLOCK_SAVED);
+        add_ranges(log, FIELD_RAISED, names, activity);
+        if (names && activity == verbose->last_save) {
+            plain_short_clock(names, gossip_clock(verbose->gossip), CLOCK_WIDTH, &clock);
+            add_text(log, FIELD_CLOCK, &clock);
+        }
+        break;
+    case ACTIVITY_REFUSAL:
+        log_begin(log, MESSAGE_DATAGRAM_REFUSED);
+        log_add_address(log, FIELD_ADDRESS, &activity->address);
+        log_add(log, FIELD_REASON, activity->outcome);
+        break;
+    }
+    log_end(log);
+}
+
+void verbose_run(struct verbose *verbose)
+{
+    struct names *names = NULL;
+
+    if (!verbose || verbose->count == 0)
+        return;
+    /* After a fatal error the names cannot be read, and the lines do without them. */
+    if (verbose->waiting[MESSAGE_PULLING] + verbose->waiting[MESSAGE_CLOCK_SAVED] > 0 &&
+        names_of(verbose->gossip, &names) < 0)
+        names = NULL;
+    for (size_t i = 0; i < verbose->count; i++)
+        write_line(verbose, names, &verbose->activities[i]);
+    if (names)
+        names_destroy(names);
+    memset(verbose->waiting, 0, sizeof(verbose->waiting));
+    verbose->count = 0;
+}
