@@ -2,10 +2,14 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+
+#include "cmd/base/now.h"
+#include "transport/address.h"
 
 #include "gossip/gossip.h"
 
@@ -19,6 +23,7 @@ struct question {
 
 /* Shared by the loop and the threads. The last user frees it. */
 struct resolver {
+    uint64_t rests_ms; /* No look-up without a thread begins before then. */
     pthread_mutex_t mutex;
     unsigned users;
     struct question *first; /* Answered questions, oldest first. */
@@ -76,21 +81,50 @@ int resolver_poll_fd(const struct resolver *resolver)
     return resolver->ready;
 }
 
-static void *look_up(void *context)
+static void resolve(struct question *question)
 {
-    struct question *question = context;
-    struct resolver *resolver = question->resolver;
     struct resolver_answer *answer = &question->answer;
 
     answer->count = gossip_udp_resolve(question->text, answer->addresses, RESOLVER_ADDRESSES_MAX,
                                        answer->explanation, sizeof(answer->explanation));
+}
+
+static void hand_in(struct question *question)
+{
+    struct resolver *resolver = question->resolver;
+
     pthread_mutex_lock(&resolver->mutex);
     *resolver->last = question;
     resolver->last = &question->next;
     pthread_mutex_unlock(&resolver->mutex);
     eventfd_write(resolver->ready, 1); /* This cannot block: resolver_take() resets the counter. */
     leave(resolver);
+}
+
+static void *look_up(void *question)
+{
+    resolve(question);
+    hand_in(question);
     return NULL;
+}
+
+/* No thread may start, so the caller waits. A slow name server gets a small part of its time. */
+static void look_up_here(struct question *question)
+{
+    enum { SLOW_MS = 200, TIME_PART = 50 };
+    uint64_t begun_ms = now_ms();
+
+    if (begun_ms >= question->resolver->rests_ms || !address_is_name(question->text)) {
+        resolve(question);
+    } else {
+        question->answer.count = GOSSIP_ERR_NOT_FOUND;
+        snprintf(question->answer.explanation, sizeof(question->answer.explanation),
+                 "the name server is slow, and no thread may start to wait for it; raise the limit "
+                 "of processes, or allow clone3 in the container");
+    }
+    if (now_ms() - begun_ms > SLOW_MS)
+        question->resolver->rests_ms = begun_ms + TIME_PART * (now_ms() - begun_ms);
+    hand_in(question);
 }
 
 int resolver_ask(struct resolver *resolver, size_t number, const char *text)
@@ -121,11 +155,9 @@ int resolver_ask(struct resolver *resolver, size_t number, const char *text)
         pthread_attr_destroy(&detached);
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (failure == 0)
-        return GOSSIP_OK;
-    free(question);
-    leave(resolver);
-    return GOSSIP_ERR_NOMEM;
+    if (failure != 0)
+        look_up_here(question);
+    return GOSSIP_OK;
 }
 
 bool resolver_take(struct resolver *resolver, struct resolver_answer *ret_answer)

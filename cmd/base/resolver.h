@@ -33,7 +33,7 @@ void resolver_close(struct resolver *resolver);
 /* Readable if there is an answer. */
 int resolver_poll_fd(const struct resolver *resolver);
 
-/* Starts to look up "NAME:PORT". NOMEM, also if no more threads can be started. */
+/* Starts to look up "NAME:PORT". If no thread may start, it waits for the answer. NOMEM. */
 int resolver_ask(struct resolver *resolver, size_t number, const char *text);
 
 /* Takes the next answer; false if there is none yet. */

@@ -12,6 +12,7 @@
 #include "cmd/base/now.h"
 #include "cmd/base/ticker.h"
 #include "cmd/client/remote.h"
+#include "store/base/files.h"
 #include "store/base/lock.h"
 
 enum {
@@ -241,7 +242,7 @@ static bool has_let_go(const struct directory *directory)
     struct file_path lock = directory_path(directory, DIRECTORY_STORE ".lock");
     long pid;
 
-    return faccessat(directory->descriptor, DIRECTORY_SOCKET, F_OK, 0) < 0 &&
+    return file_access(directory->descriptor, DIRECTORY_SOCKET, F_OK) < 0 &&
            !lock_find_holder(lock.text, &pid);
 }
 

@@ -11,6 +11,7 @@
 #include "cmd/base/text_file.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/typed.h"
+#include "store/base/files.h"
 
 #define TITLE "gossip-invitations 1"
 
@@ -98,7 +99,7 @@ int book_read(const struct directory *directory, struct invite_book *ret_book)
     struct text text = {0};
     struct typed typed;
     bool has_file =
-        faccessat(directory->descriptor, DIRECTORY_INVITATIONS, F_OK, 0) == 0 || errno != ENOENT;
+        file_access(directory->descriptor, DIRECTORY_INVITATIONS, F_OK) == 0 || errno != ENOENT;
     int error = GOSSIP_OK;
 
     ret_book->directory = directory;
