@@ -93,7 +93,7 @@ class Bench(unittest.TestCase):
         self.assert_nothing_is_left()
 
     def test_many_values(self) -> None:
-        with self.start("bulk", "port", "wear") as process:
+        with self.start("bulk", "port", "wear", "heal") as process:
             tables, errors = process.communicate()
         self.assertEqual(process.returncode, 0, errors)
         self.assertRegex(tables, r"when pruned, ms +\d")

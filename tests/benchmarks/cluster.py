@@ -192,7 +192,8 @@ class Etcd(Cluster):
         return False
 
     def start(self) -> None:
-        peers = [f"http://{LOOPBACK}:{free_port()}" for _ in self.nodes]
+        self.raft_ports = [free_port() for _ in self.nodes]
+        peers = [f"http://{LOOPBACK}:{port}" for port in self.raft_ports]
         for node in self.nodes:
             client = f"http://{LOOPBACK}:{self.ports[node]}"
             self.spawn("etcd", "--name", f"n{node}", "--data-dir", f"n{node}",

@@ -21,6 +21,7 @@ import large_store
 import serf
 import shaped
 import slow_disk
+import partition
 import writers
 from place import CannotRun, Failure, end_with_parent
 
@@ -46,6 +47,7 @@ class Sizes:
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
     crowd: int = MANY_NODES
+    apart_seconds: int = 40
     keys: int = 1000000
     shared_keys: int = 100000  # Of a cluster,
     work_ms: int = 1000  # which does each kind of work for so long.
@@ -56,7 +58,7 @@ class Sizes:
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
-              crowd=5, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
+              crowd=5, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
               shaped_seconds=2,
               access_nodes=2, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
@@ -174,6 +176,7 @@ PARTS = {
         Column(f"{NODES} nodes", "bytes/s"),
         Column(f"{MANY_NODES} nodes", "bytes/s"),
     ]),
+    "heal": Part("Three real nodes after a partition", [Column("until they are together", "s", "etcd")]),
     "crowd": Part(f"{MANY_NODES} real nodes; {QUICK.crowd} in a short run", [
         Column("until all have met", "s"),
         Column("until all have an event", "ms"),
@@ -436,6 +439,16 @@ def need_serf(context: Context) -> None:
     need_own_network(context)
 
 
+def of_heal(kind: type[partition.Parted], **packages: str) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        need_own_network(context)
+        for program, package in {"nft": "nftables", **packages}.items():
+            need(program, package)
+        with kind(context.programs, context.directory) as servers:
+            return [servers.heal_seconds(context.sizes.apart_seconds)]
+    return measure
+
+
 def of_crowd(kind: type[crowd.Crowd], check: Callable[[Context], None]) -> Callable[[Context], Figures]:
     def measure(context: Context) -> Figures:
         check(context)
@@ -551,6 +564,9 @@ MEASURES = [
     Measure("latency", "Serf", serf_latency, "signatures, storage, causal order"),
     Measure("idle", GOSSIP, gossip_idle, "word of a failed node within seconds; it takes half a minute"),
     Measure("idle", "Serf", serf_idle, "signatures, storage, causal order"),
+    Measure("heal", GOSSIP, of_heal(partition.PartedGossip)),
+    Measure("heal", "etcd", of_heal(partition.PartedEtcd, etcd="etcd-server", etcdctl="etcd-client"), "writes while apart"),
+    Measure("heal", "Serf", of_heal(partition.PartedSerf, serf="serf"), "signatures, storage, causal order"),
     Measure("crowd", GOSSIP, of_crowd(crowd.GossipCrowd, need_own_network)),
     Measure("crowd", "gossip, probes of 2 s", of_crowd(crowd.ProbingCrowd, need_own_network)),
     Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), "signatures, storage, causal order"),
