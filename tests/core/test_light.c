@@ -1,6 +1,10 @@
 /* When pushes are light, and what follows from their acks. Each case tests one rule, in a halted
  * world (halted.h). */
+#include "gossip/state/abilities.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/fetch/pull.h"
+#include "gossip/sync/fetch/sharing.h"
 #include "gossip/sync/progress/receipts.h"
 #include "gossip/sync/send/flow.h"
 #include "tests/core/halted_far.h"
@@ -140,9 +144,91 @@ GUARD(node_stays_observed_between_rare_looks)
     }
 }
 
+/* A program may poll gossip_received_by() long after gossip_members_ask(). */
+GUARD(need_to_know_ends_unless_the_program_has_asked)
+{
+    for (int has_asked = 0; is_case(has_asked, 2); has_asked++) {
+        halt_far();
+        receipts_need(n1);
+        n1->lasting.start.follows_own = has_asked;
+        pass(n1, NEEDED_MS);
+        n1->pace.review_ms = 0;
+        pace_note_event(n1, true, false);
+        assert_int_equal(n1->pace.review_ms, 0);
+        pace_note_event(n1, true, true);
+        assert_int_equal(n1->pace.review_ms != 0, has_asked);
+    }
+}
+
+/* A server of 0.7.0 would end its answer. */
+GUARD(side_pull_brings_a_lost_push_and_ends_no_answer)
+{
+    for (int is_old = 0; is_case(is_old, 2); is_old++) {
+        struct need need;
+        struct peer *server;
+
+        halt_far();
+        put(n1, NULL);
+        lose_mail();
+        need = (struct need){.last = n1->authors.items[n1->self]->stored.have};
+        memcpy(need.author, n1->authors.items[n1->self]->stored.id, GOSSIP_ID_SIZE);
+        server = peer_of(n2, n1);
+        server->holdings.version = ability_since(CAN_ANSWER_SIDE_PULLS) - (uint32_t)is_old;
+        server->pull.count = 100;
+        server->promise.race = (struct race_entry){0};
+        peer_of(n1, n2)->flow->request = 7;
+        OK(pull_aside(n2, server, &need, 1));
+        assert_int_equal(count_sent(n2, n1, MESSAGE_PULL), !is_old);
+        if (is_old)
+            continue;
+        assert_int_equal(carry(n2, n1, MESSAGE_PULL), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(peer_of(n1, n2)->flow->light, 2);
+        assert_int_equal(peer_of(n1, n2)->flow->request, 7);
+    }
+}
+
+/* Never its own events, nor those of a fork. */
+GUARD(only_long_transfers_of_others_are_left_to_a_leader)
+{
+    const struct peer *source;
+    struct author *other;
+
+    halt_far();
+    source = peer_of(n2, n1);
+    other = n2->authors.items[authors_find(&n2->authors, n1->authors.items[n1->self]->stored.id)];
+    n2->sharing = (struct sharing){.leader = peer_of(n2, n3)};
+    assert_true(sharing_leaves(n2, source, other->stored.id, 1000));
+    assert_false(sharing_leaves(n2, source, other->stored.id, other->tail.seq + 1));
+    assert_false(sharing_leaves(n2, source, n2->authors.items[n2->self]->stored.id, 1000));
+    other->disagreed = true;
+    assert_false(sharing_leaves(n2, source, other->stored.id, 1000));
+}
+
+/* Most firewalls forget a path after 120 s, and some after 30 s. */
+GUARD(path_through_a_firewall_is_used_before_it_closes)
+{
+    static const uint64_t pauses_ms[] = {100000, 50000, 25000, 25000};
+    struct peer *peer;
+
+    halt_far();
+    peer = peer_of(n1, n2);
+    peer->presence.quiet_ms = 24999;
+    peers_note_firewall(&n1->peers, peer);
+    assert_int_equal(peer_keep_due(peer), UINT64_MAX);
+    peer->presence.quiet_ms++;
+    for (size_t i = 0; i < 4; i++) {
+        peers_note_firewall(&n1->peers, peer);
+        assert_int_equal(peer_keep_due(peer) - peer->presence.heard_ms, pauses_ms[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        GUARD_TEST(path_through_a_firewall_is_used_before_it_closes),
+        GUARD_TEST(only_long_transfers_of_others_are_left_to_a_leader),
+        GUARD_TEST(side_pull_brings_a_lost_push_and_ends_no_answer),
+        GUARD_TEST(need_to_know_ends_unless_the_program_has_asked),
         GUARD_TEST(push_is_light_only_to_far_peers_that_know_it),
         GUARD_TEST(ack_stops_the_repeats_and_is_no_receipt),
         GUARD_TEST(exchange_follows_the_second_repeat),
