@@ -60,6 +60,9 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
     command('wait', name, 'received', `${name}:1`, '--by', '2');
     await shows(page, '#events', text);
   }
+  await shows(page, '#clock', '{ada:1 bob:1 cleo:1}');
+  await shows(page, '#events', '{ada:1 bob:1}');
+  assert.ok(await page.evaluate(() => livePage.diagram.view.isStretched));
   await kill(cleo);
   command('put', 'bob', 'cart/ann', 'book, pen');
   await shows(page, '#members tr:first-child', /^cleounheard1.*does not answer/);

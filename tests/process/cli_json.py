@@ -53,7 +53,7 @@ RUNNING = [
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
                     "strangers restorable leaving datagrams counters budgets disk floor pruning renewals "
                     "renewals_held transport joins verdict running_ms holds_cluster_key volume"]),
-    ("top", "", ["node version started_ms time_ms summary problems warnings verdict kept files limit rates members authors next sample events"]),
+    ("top", "", ["node version started_ms time_ms summary problems warnings verdict kept files limit rates members authors clock next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),
     ("backup", "COPY", ["backup done"]),

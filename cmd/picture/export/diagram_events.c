@@ -6,6 +6,9 @@
 #include "cmd/base/allocate.h"
 #include "cmd/picture/export/diagram.h"
 
+/* A diagram within these limits shows the clock of each event. */
+enum { CLOCK_EVENTS = 30, CLOCK_AUTHORS = 6, CLOCK_ROW_HEIGHT = 60, CLOCK_ROWS = 2 };
+
 /* Events of one node within a pixel. */
 struct spot {
     uint32_t node;
@@ -148,6 +151,34 @@ static void draw_labels(const struct diagram *diagram, const struct spots *spots
     free(ends);
 }
 
+/* Each clock stands above its name, in the first row that has room. */
+static void draw_clocks(const struct diagram *diagram, const struct spots *spots)
+{
+    const struct svg_font font = {10.5, SVG_SOFT, .backed = true};
+    double(*ends)[CLOCK_ROWS] = room_new((diagram->picture->node_count + 1) * sizeof(*ends));
+    struct text clock = {0};
+
+    for (const struct spot *spot = spots->items; spot < spots->items + spots->count; spot++) {
+        size_t row = 0;
+        double width;
+        double x;
+
+        clock.size = 0;
+        writer_add_clock(diagram->writer, &diagram->picture->events[spot->last].clock, &clock);
+        width = svg_label_width(font, writer_string(diagram->writer, &clock));
+        x = fmin(spot->x + 6, DIAGRAM_WIDTH - 4 - width);
+        while (row < CLOCK_ROWS && ends[spot->node][row] > x)
+            row++;
+        if (row == CLOCK_ROWS)
+            continue;
+        svg_label(diagram->text, x, diagram_y(diagram, spot->node) - 22 - 12 * (double)row, font,
+                  writer_string(diagram->writer, &clock));
+        ends[spot->node][row] = x + width + 6;
+    }
+    text_clear(&clock);
+    free(ends);
+}
+
 void diagram_draw_events(const struct diagram *diagram)
 {
     double length = (diagram->right - diagram->left) * (double)diagram->picture->node_count;
@@ -163,6 +194,10 @@ void diagram_draw_events(const struct diagram *diagram)
     } else {
         if (diagram->row_height >= DIAGRAM_HIGH_ROW)
             draw_labels(diagram, &spots);
+        if (diagram->row_height >= CLOCK_ROW_HEIGHT && spots.count > 0 &&
+            diagram->picture->event_count <= CLOCK_EVENTS &&
+            diagram->picture->author_count <= CLOCK_AUTHORS)
+            draw_clocks(diagram, &spots);
         for (size_t i = 0; i < spots.count; i++)
             draw_dot(diagram, &spots.items[i], radius);
     }

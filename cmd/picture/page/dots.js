@@ -1,5 +1,7 @@
 // Draws events: as named dots where there is room, else as one stroke a pixel.
 
+const CLOCK_LABELS = {events: 30, authors: 6, lane: 53};  // Beyond these, a click shows the clock.
+
 function dotRadius(view) {
   const events = Math.max(1, view.visible(view.picture.events).length), room = (view.right - view.left) * view.rows.length / events;
   return Math.min(5, room / 5, events > 1000 ? view.lane * 0.34 : Infinity, 2.6 + view.lane * 0.03);
@@ -21,6 +23,7 @@ function drawEvents(pen, view, chosen) {
     if (event.voidAt < Infinity) pen.disc(view.place(event), radius * 0.6, 'ground');
   }
   if (view.lane >= 26) drawLabels(pen, view, lanes, colourOf);
+  if (view.lane >= CLOCK_LABELS.lane && lanes.flat().length <= CLOCK_LABELS.events) drawClocks(pen, view, lanes);
 }
 
 // Groups the events of a lane that lie within width pixels: {x, events}.
@@ -63,5 +66,21 @@ function drawLabels(pen, view, lanes, colourOf) {
     pen.font(11.5);
     const {key, text} = events[0], caption = [key, text].filter(Boolean).join(' = ');
     if (events.length === 1) pen.text(pen.fit(shorten(caption, 60), room - 6), left + width + 6, y, 'soft');
+  }
+}
+
+// Each clock stands above its name, in the first row that has room.
+function drawClocks(pen, view, lanes) {
+  if (lanes.flat().some(event => event.clock.filter(Boolean).length > CLOCK_LABELS.authors)) return;
+  pen.font(11);
+  for (const lane of lanes) {
+    const ends = Array(Math.min(3, Math.floor((view.lane - 40) / 13))).fill(-Infinity);
+    for (const {x, events} of clustersOf(view, lane, 4)) {
+      const text = clockText(view.picture.authors, events.at(-1).clock), width = pen.widthOf(text);
+      const left = Math.min(x + 7, view.right + 7 - width), row = ends.findIndex(end => end < left);
+      if (row < 0 || left < 0) continue;
+      pen.text(text, left, view.y(events[0].node) - 24 - 13 * row, 'soft');
+      ends[row] = left + width + 6;
+    }
   }
 }

@@ -31,8 +31,6 @@ class Narrator {
   }
 
   event(event) {
-    const entries = this.picture.authors.filter(author => event.clock[author.index] > 0)
-      .map(author => `${author.name}:${event.clock[author.index]}`);
     const remarks = [
       event.note,
       event.twins.length > 1 && `A fork: ${event.twins.length} events have this name.`,
@@ -46,7 +44,7 @@ class Narrator {
       ...event.key ? [element('div', 'text', element('small', '', 'key '), event.key)] : [],
       element('div', 'text', event.text ?? ''),
       ...remarks.filter(Boolean).map(remark => element('div', 'remark', remark)),
-      element('div', 'clock', `{${entries.join(' ')}}`),
+      element('div', 'clock', clockText(this.picture.authors, event.clock)),
     ];
   }
 

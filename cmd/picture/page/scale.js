@@ -17,6 +17,12 @@ function stretchedScale(moments) {
   return {share: time => interpolate(moments, shares, time), time: share => interpolate(shares, moments, share)};
 }
 
+// The moments of the live page are those of its events. Null if they are none, or too many.
+function liveMomentsOf({start, end, events}) {
+  if (events.length === 0 || events.length > FEW_MOMENTS / 2 || end <= start) return null;
+  return [...new Set([start, end, ...events.map(({time}) => clamp(time, start, end))])].sort((a, b) => a - b);
+}
+
 // The long times in which nothing happens but routine: {from, to}, in order.
 function quietsOf(picture) {
   const {start, end, nodes} = picture, length = Math.max(1, end - start), parts = [], gaps = [];

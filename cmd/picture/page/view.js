@@ -5,9 +5,11 @@ const HEIGHTS = {statements: 66, axis: 48, laneMin: 1.5, laneMax: 112, curveMin:
 class View {
   from = 0;  // The part in view, as shares of the scale.
   to = 1;
+  wantsEven = false;  // The user has switched stretched time off.
 
   constructor(picture, isLive) {
     this.picture = picture;
+    this.isLive = isLive;
     this.moments = isLive ? null : momentsOf(picture);
     this.isStretched = this.moments?.length <= FEW_MOMENTS;
     this.quiets = isLive || this.isStretched ? [] : quietsOf(picture);
@@ -19,6 +21,10 @@ class View {
   // Follows a picture that has grown. A view of a part stays on its times.
   update() {
     const times = this.isWhole() ? null : [this.scale.time(this.from), this.scale.time(this.to)];
+    if (this.isLive) {
+      this.moments = liveMomentsOf(this.picture);
+      this.isStretched = this.moments !== null && !this.wantsEven;
+    }
     this.folds = this.isFolded && !this.isStretched ? this.quiets : [];
     this.scale = this.isStretched ? stretchedScale(this.moments)
       : this.folds.length > 0 ? foldedScale(this.picture, this.folds) : evenScale(this.picture);
@@ -93,6 +99,7 @@ class View {
 
   toggleStretch() {
     this.isStretched = !this.isStretched && this.moments !== null;
+    this.wantsEven = !this.isStretched;
     this.update();
   }
 }

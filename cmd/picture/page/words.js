@@ -33,3 +33,9 @@ function button(text, onClick, label) {
   made.addEventListener('click', onClick);
   return made;
 }
+
+// counters has the order of authors. Of more than most entries, it gives only the number: {a:3 b:1 +5}.
+function clockText(authors, counters, most = Infinity) {
+  const entries = authors.flatMap(({name}, index) => counters[index] > 0 ? [`${name}:${counters[index]}`] : []);
+  return `{${(entries.length > most ? [...entries.slice(0, most - 1), `+${entries.length - most + 1}`] : entries).join(' ')}}`;
+}

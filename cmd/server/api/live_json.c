@@ -124,6 +124,7 @@ void live_json_begin(const struct live *live, const struct subject *subject, uin
         add_member(&live->lags.items[i], ret_text);
     json_close_list(ret_text);
     add_authors(subject, ret_text);
+    recent_put_clock(gossip_clock(subject->gossip), ret_text);
     json_put_number(ret_text, "next", live->recent.delivery + 1);
 }
 

@@ -13,6 +13,8 @@
 
 enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
 
+enum { CLOCK_WIDTH = 34, NARROW_CLOCK_WIDTH = 18 };
+
 static void add_time_of_day(struct text *text, uint64_t time_ms)
 {
     unsigned seconds = (unsigned)(time_ms / 1000 % 86400);
@@ -59,7 +61,8 @@ static void add_problems(const struct subject *subject, struct text *text)
     }
 }
 
-static void add_node(const struct live *live, const struct subject *subject, struct text *text)
+static void add_node(const struct live *live, const struct subject *subject, bool is_narrow,
+                     struct text *text)
 {
     struct gossip_room room;
 
@@ -71,6 +74,10 @@ static void add_node(const struct live *live, const struct subject *subject, str
     text_add(text, "\n");
     verdict_add_lines(subject, strlen("network  "), text);
     add_problems(subject, text);
+    colour_add(text, subject->colour, COLOUR_HEADING, "clock", 9);
+    plain_short_clock(subject->names, gossip_clock(subject->gossip),
+                      is_narrow ? CLOCK_WIDTH : 2 * CLOCK_WIDTH, text);
+    text_add(text, "\n");
     colour_add(text, subject->colour, COLOUR_HEADING, "events", 9);
     add_rate(text, live->rates[RATE_PUBLISHED], "/s written, ");
     add_rate(text, live->rates[RATE_DELIVERED], "/s received, in ");
@@ -140,20 +147,26 @@ static int write_dot(const struct subject *subject, struct gossip_dot dot, char 
 }
 
 static void add_events(const struct recent *recent, const struct subject *subject, size_t limit,
-                       struct text *text)
+                       size_t clock_max, struct text *text)
 {
     const struct recent_event *events[RECENT_KEPT];
     size_t count = recent_find(recent, subject->gossip, 0, events, limit);
     int width = (int)strlen("EVENT");
+    size_t clock_width = strlen("CLOCK");
+    struct text clock = {0};
     char cell[CELL_SIZE];
 
     for (size_t i = 0; i < count; i++) {
         int size = write_dot(subject, events[i]->dot, cell);
 
         width = size > width ? size : width;
+        plain_short_clock(subject->names, &events[i]->clock, clock_max, &clock);
+        clock_width = clock.size > clock_width ? clock.size : clock_width;
+        text_clear(&clock);
     }
     colour_add(text, subject->colour, COLOUR_HEADING, "WRITTEN", 11);
     colour_add(text, subject->colour, COLOUR_HEADING, "EVENT", (size_t)width + 2);
+    colour_add(text, subject->colour, COLOUR_HEADING, "CLOCK", clock_width + 2);
     colour_add(text, subject->colour, COLOUR_HEADING, "DATA", 0);
     if (count > 0 && recent->skipped > events[count - 1]->delivery)
         text_add(text, " (a sample of the events)");
@@ -161,17 +174,22 @@ static void add_events(const struct recent *recent, const struct subject *subjec
     for (size_t i = 0; i < count; i++) {
         add_time_of_day(text, events[i]->time_ms);
         write_dot(subject, events[i]->dot, cell);
-        text_print(text, "  %-*s  %s\n", width, cell,
+        plain_short_clock(subject->names, &events[i]->clock, clock_max, &clock);
+        text->failed |= clock.failed;
+        text_print(text, "  %-*s  %-*s  %s\n", width, cell, (int)clock_width,
+                   clock.failed ? "" : clock.data,
                    events[i]->text.data ? events[i]->text.data : "");
+        text_clear(&clock);
     }
 }
 
 void live_plain(const struct live *live, const struct subject *subject, size_t limit,
                 bool is_narrow, struct text *ret_text)
 {
-    add_node(live, subject, ret_text);
+    add_node(live, subject, is_narrow, ret_text);
     text_add(ret_text, "\n");
     add_members(&live->lags, subject, is_narrow, ret_text);
     text_add(ret_text, "\n");
-    add_events(&live->recent, subject, limit, ret_text);
+    add_events(&live->recent, subject, limit, is_narrow ? NARROW_CLOCK_WIDTH : CLOCK_WIDTH,
+               ret_text);
 }

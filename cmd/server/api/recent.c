@@ -71,13 +71,21 @@ static int describe(const struct gossip_event *event, const char *key, struct te
     return text->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
+void recent_put_clock(const struct gossip_vclock *clock, struct text *text)
+{
+    size_t entry = 0;
+
+    json_open_list(text, "clock");
+    for (uint32_t author = 0; entry < clock->count; author++)
+        json_put_number(text, NULL, clock->authors[entry] == author ? clock->counters[entry++] : 0);
+    json_close_list(text);
+}
+
 static void add_json(const struct recent *recent, const struct gossip_event *event, const char *key,
                      struct recent_event *kept)
 {
     const struct arrival *arrival = find_arrival(recent, event->delivery);
-    const struct gossip_vclock *clock = event->clock;
     struct text *text = &kept->json;
-    size_t entry = 0;
 
     json_open(text, NULL);
     json_put_number(text, "author", event->dot.author);
@@ -85,10 +93,7 @@ static void add_json(const struct recent *recent, const struct gossip_event *eve
     json_put_number(text, "time_ms", event->time_ms);
     if (arrival)
         json_put_number(text, "arrived_ms", arrival->wall_ms);
-    json_open_list(text, "clock"); /* By the numbers of the authors. */
-    for (uint32_t author = 0; entry < clock->count; author++)
-        json_put_number(text, NULL, clock->authors[entry] == author ? clock->counters[entry++] : 0);
-    json_close_list(text);
+    recent_put_clock(event->clock, text);
     if (key && event->data)
         json_put_string(text, "puts", key);
     json_put_bytes(text, "text", kept->text.data, kept->text.size);
@@ -99,6 +104,7 @@ static void clear_event(struct recent_event *event)
 {
     text_clear(&event->text);
     text_clear(&event->json);
+    gossip_vclock_clear(&event->clock);
 }
 
 static int keep(struct recent *recent, struct gossip *gossip, const struct gossip_event *event)
@@ -110,6 +116,8 @@ static int keep(struct recent *recent, struct gossip *gossip, const struct gossi
     int has_key = gossip_event_key(gossip, event->dot, key);
     int error = has_key < 0 ? has_key : describe(event, has_key ? key : NULL, &kept.text);
 
+    if (error == GOSSIP_OK)
+        error = gossip_vclock_copy(&kept.clock, event->clock);
     if (error == GOSSIP_OK)
         add_json(recent, event, has_key ? key : NULL, &kept);
     if (error < 0 || kept.json.failed) {

@@ -18,6 +18,7 @@ struct recent_event {
     uint64_t delivery;
     struct gossip_dot dot;
     uint64_t time_ms;
+    struct gossip_vclock clock;
     struct text text; /* Its key and the start of its payload, safe for a terminal. */
     struct text json; /* As in an answer. */
 };
@@ -46,6 +47,9 @@ int recent_update(struct recent *recent, struct gossip *gossip, bool goes_on);
  * meanwhile. The newest comes first. Returns their number. */
 size_t recent_find(const struct recent *recent, const struct gossip *gossip, uint64_t after,
                    const struct recent_event **ret_events, size_t capacity);
+
+/* Adds the field "clock": a list of counters, by the numbers of the authors. */
+void recent_put_clock(const struct gossip_vclock *clock, struct text *text);
 
 void recent_clear(struct recent *recent);
 

@@ -75,6 +75,13 @@ function showRates(answer) {
   });
 }
 
+// By name, as `gossip clock` prints it.
+function sortedClock(authors, counters, most) {
+  const entries = authors.map(({name}, index) => ({name, counter: counters[index]})).filter(({counter}) => counter > 0)
+    .sort((a, b) => a.name < b.name ? -1 : 1);
+  return clockText(entries, entries.map(({counter}) => counter), most);
+}
+
 function showNode(answer) {
   const worst = answer.members.find(member => !member.self)?.level;
   setText(panel('node'), answer.node);
@@ -83,6 +90,8 @@ function showNode(answer) {
   showVerdict(answer);
   setText(panel('warnings'), answer.warnings.join('\n'));
   showRates(answer);
+  panel('vector').hidden = false;
+  setText(panel('clock'), sortedClock(answer.authors, answer.clock, 10));
   showFormer(answer.members);
   const present = answer.members.filter(member => !isFormer(member));
   fillTable(panel('members'), present.map(({name, shown_as, address, level, lacks, behind_ms, heard_ms, why}) => ({
@@ -92,11 +101,11 @@ function showNode(answer) {
   })));
 }
 
-// events: {name, time_ms, text}, the newest first.
+// events: {name, time_ms, clock, text}, the newest first.
 function showEvents(events, now) {
   const when = ms => Math.abs(now - ms) < 864e5 ? timeOfDay(ms) : new Date(ms).toLocaleDateString();
-  const rows = events.map(({name, time_ms, text}) => ({title: text, cells: [when(time_ms), name, text]}));
-  fillTable(panel('events'), rows.length ? rows : [{title: '', cells: ['none', '', '']}]);
+  const rows = events.map(({name, time_ms, clock, text}) => ({title: text, cells: [when(time_ms), name, clock, text]}));
+  fillTable(panel('events'), rows.length ? rows : [{title: '', cells: ['none', '', '', '']}]);
 }
 
 // trouble: why there is no answer, or '' if there is one. last: the last answer, if any.
