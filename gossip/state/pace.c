@@ -17,7 +17,7 @@ enum {
     ALONE_PERIODS = 4, /* In this time, peers that are awake begin most of their exchanges. */
     ASKED_PERIODS = 6, /* If peers keep asking us more often than this, they review too. */
     REVIEW_PERIODS_MAX = 8,
-    RARE_PERIODS = 60, /* For each peer: see takes_rare_review(). */
+    SWEEP_PERIODS = 60, /* For each peer: see plan_sweep(). */
     /* A cluster is calm with up to three events a second, and a burst of six. */
     EVENT_MS = 333,
     CALM_MS = 6 * EVENT_MS,
@@ -61,29 +61,37 @@ static void plan_review(struct gossip_node *node, uint64_t due_ms)
 }
 
 /* A member may go off without a word, and what it had last decides what may be pruned. So a node
- * that will prune one day reviews now and then, for a small part of its idle traffic. */
-static bool takes_rare_review(struct gossip_node *node)
+ * that will prune one day asks all now and then, for a small part of its idle traffic. All do so at
+ * the same time of day, because their questions then open the NATs for each other. */
+static void plan_sweep(struct gossip_node *node, uint64_t quiet_ms)
 {
-    const struct rate rate = {1, node_periods(node, RARE_PERIODS) * (node->peers.current_count + 1),
-                              2};
+    uint64_t pause_ms = node_periods(node, SWEEP_PERIODS) * (node->peers.current_count + 1);
 
-    if (!node->lasting.start.prunes || node->pace.review_ms != 0 ||
-        !bucket_take_one(&node->pace.rare_reviews, &rate, node->now_ms))
+    if (node->lasting.start.prunes && node->pace.sweep_ms == 0)
+        node->pace.sweep_ms =
+            node->now_ms +
+            (quiet_ms >= pause_ms ? node->options.period_ms : pause_ms - node->wall_ms % pause_ms);
+}
+
+bool pace_take_sweep(struct gossip_node *node)
+{
+    if (node->pace.sweep_ms == 0 || node->pace.sweep_ms > node->now_ms)
         return false;
-    reports_soon(node);
-    return true;
+    node->pace.sweep_ms = 0;
+    return !pace_needs_to_know(node);
 }
 
 void pace_note_event(struct gossip_node *node, bool is_light, bool is_own)
 {
+    if (node->pace.is_remote)
+        plan_sweep(node, node->now_ms - least(node->now_ms, node->pace.events_ms));
     node->pace.events_ms =
         least(most(node->pace.events_ms, node->now_ms) + EVENT_MS, node->now_ms + 2 * CALM_MS);
     if (is_own && node->lasting.start.follows_own)
         pace_note_wait(node, node_periods(node, REVIEW_PERIODS_MAX));
     if (!is_light || !pace_is_calm(node))
         node_wake(node);
-    else if (pace_needs_to_know(node) || node->now_ms < node->pace.observed_ms ||
-             takes_rare_review(node))
+    else if (pace_needs_to_know(node) || node->now_ms < node->pace.observed_ms)
         plan_review(node, node->now_ms + node->options.period_ms -
                               random_below(&node->random, node->options.period_ms / 2 + 1));
     else
@@ -147,9 +155,7 @@ void pace_note_review(struct gossip_node *node, bool has_more)
     struct pace *pace = &node->pace;
     bool is_needed = pace_needs_to_know(node) || node->now_ms < pace->observed_ms;
 
-    /* New events would keep a rare review going for nobody. */
-    if (!has_more ||
-        (!is_needed && pace->has_slept && pace->review_periods == REVIEW_PERIODS_MAX)) {
+    if (!has_more || !is_needed) {
         pace->review_ms = 0;
         return;
     }

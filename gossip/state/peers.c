@@ -399,7 +399,7 @@ int peers_add(struct peers *peers, const struct certificate *certificate, uint32
     peer->certificate = *certificate;
     peer->state = GOSSIP_PEER_UNREACHED;
     peer->window_bytes = GOSSIP_WINDOW_BYTES / 16;
-    peer->rtt_ms = peer->near_ms = RTT_UNKNOWN_MS;
+    peer->rtt_ms = peer->near_ms = peer->least_ms = RTT_UNKNOWN_MS;
     peer->presence = (struct presence){.verdict_ms = UINT64_MAX};
     peers->items[number] = peer;
     insert(peers->by_node, number, place_of_node(peers, certificate->node), number);

@@ -325,6 +325,7 @@ struct peer {
     uint8_t token[GOSSIP_TOKEN_SIZE];
     uint64_t rtt_ms;      /* How long it has taken to answer lately. */
     uint64_t near_ms;     /* Its round trip without delays: falls at once, rises slowly. */
+    uint64_t least_ms;    /* The shortest since we last met it. No queue raises that. */
     uint64_t leap_ms;     /* When rtt_ms leapt, if it has not been measured since; else 0. */
     uint64_t usual_ms;    /* What it was before. */
     size_t list_place;    /* Where our next list of authors for it begins. */
@@ -484,7 +485,7 @@ static inline bool peer_is_far(const struct peer *peer)
 /* Whether peer is known to be at another site. Such a peer need not be far. */
 static inline bool peer_is_elsewhere(const struct peer *peer)
 {
-    return peer->answers > 0 && peer->near_ms >= 2 * RTT_LAN_MS;
+    return peer->answers > 0 && peer->least_ms >= 2 * RTT_LAN_MS;
 }
 
 /* Whether we wait for the answer to an exchange with peer, and whether one is to begin at once or

@@ -6,6 +6,7 @@ void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
 {
     peer->rtt_ms = rtt_ms > peer->rtt_ms ? rtt_ms : (3 * peer->rtt_ms + rtt_ms) / 4;
     peer->near_ms = rtt_ms < peer->near_ms ? rtt_ms : (15 * peer->near_ms + rtt_ms + 15) / 16;
+    peer->least_ms = least(peer->least_ms, rtt_ms);
 }
 
 void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms)
@@ -38,5 +39,5 @@ void peer_assume_rtt(struct peer *peer, uint64_t rtt_ms)
 
 void peer_forget_nearness(struct peer *peer)
 {
-    peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS);
+    peer->least_ms = peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS);
 }

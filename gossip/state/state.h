@@ -168,18 +168,19 @@ struct pace {
     uint64_t review_ms;      /* When the review goes on; 0: none runs. */
     unsigned review_periods; /* Its last pause. */
     uint64_t urgent_ms;      /* Until then that pause does not grow. */
-    struct bucket rare_reviews;
-    uint64_t alone_ms;  /* Until then, peers may sleep although we review. */
-    uint64_t asked_ms;  /* It runs ahead while peers begin many exchanges. */
-    bool has_slept;     /* An event has come, and has caused neither exchanges nor a review. */
-    bool is_roused;     /* A review was planned between two steps. */
-    bool has_sites;     /* Some peers are on our LAN, and some elsewhere. */
-    bool is_remote;     /* Most peers are far, so small events may go as light pushes. */
+    uint64_t sweep_ms;       /* See pace_take_sweep(); 0: none is planned. */
+    uint64_t alone_ms;       /* Until then, peers may sleep although we review. */
+    uint64_t asked_ms;       /* It runs ahead while peers begin many exchanges. */
+    bool has_slept;          /* An event has come, and has caused neither exchanges nor a review. */
+    bool is_roused;          /* A review was planned between two steps. */
+    bool has_sites;          /* Some peers are on our LAN, and some elsewhere. */
+    bool is_remote;          /* Most peers are far, so small events may go as light pushes. */
     uint64_t events_ms; /* A third of a second for each new event; it runs ahead if many come. */
 };
 
 /* sync/send/light.h */
 struct light {
+    uint64_t no_lan_ms;   /* A queue has shown that our nearest peers are on no LAN: until then. */
     uint64_t pushed_ms;   /* When a light push last came or left; 0: never. */
     uint64_t due_ms;      /* Of the next check; 0: none is planned. */
     uint64_t pause_ms;    /* Between two checks. It grows while nothing is new. */

@@ -119,7 +119,7 @@ GUARD(observer_asks_twice_as_many_peers_until_they_show_that_they_are_awake)
 {
     for (int are_awake = 0; is_case(are_awake, 2); are_awake++) {
         halt_far();
-        n1->lasting.start.needed_ms = 0;
+        n1->lasting.start.needed_ms = n1->pace.asked_ms = 0;
         pace_note_event(n1, true, false);
         pace_note_observer(n1);
         assert_true(pace_take_rousing(n1));

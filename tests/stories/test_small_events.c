@@ -201,11 +201,10 @@ static void many_equal_shops_use_relays(struct story *story)
     unsigned copies = 0;
 
     site_connect(world, &adsl, &adsl);
-    world_run(world, 15 * (uint64_t)STORY_MINUTE_MS);
     writer = world_gossip(world, MANY - 1)->node;
+    writer->options.flags |= GOSSIP_ASK_VERSIONS; /* As `gossip node` does. */
+    world_run(world, 15 * (uint64_t)STORY_MINUTE_MS);
     writer->forwarding.pause_ms = UINT64_MAX;
-    for (size_t i = 0; i < writer->peers.count; i++)
-        writer->peers.items[i]->holdings.version = writer->receipts.version;
     world_set_tap(world, count_large, &copies);
     assert_true(world_publish(world, MANY - 1, payload, sizeof(payload)));
     world_run(world, 2 * STORY_SECOND_MS);

@@ -19,7 +19,9 @@
 
 enum {
     RETRY_MS = 60000,
-    SOON_MS = 600000,
+    /* A rule that keeps no more than this will soon be due. */
+    FEW_EVENTS = 1000,
+    FEW_BYTES = 1 << 20,
     DAY_MS = 86400000,
     /* The sizes of the structs in their first release, which are the least that a caller may
      * pass. */
@@ -146,7 +148,8 @@ static void plan_asking(struct gossip *gossip, const struct gossip_retention *re
 {
     bool is_held = pruned->kept == GOSSIP_KEPT_MEMBER || pruned->kept == GOSSIP_KEPT_ONLY_COPY;
     bool is_recent = retention->keep_ms < DAY_MS;
-    bool is_soon = pruned->events > 0 || (retention->keep_ms > 0 && retention->keep_ms <= SOON_MS);
+    bool is_soon = pruned->events > 0 ||
+                   (retention->keep_events <= FEW_EVENTS && retention->keep_bytes <= FEW_BYTES);
 
     pace_note_pruner(gossip->node);
     if (is_held && !pace_needs_to_know(gossip->node))

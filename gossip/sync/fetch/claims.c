@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
-#include "gossip/members/presence.h"
 #include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/sharing.h"
 #include "gossip/sync/send/fitness.h"
@@ -67,7 +66,7 @@ uint64_t claims_trust_ms(const struct gossip_node *node, const struct peer *peer
     const struct race_entry *entry = &peer->promise.race;
     uint64_t promise_ms = entry->rate < TRICKLE_RATE ? GOSSIP_PROMISE_MS : uplink_patience_ms(node);
 
-    if (presence_is_beside(node, peer) && entry->wins == 0)
+    if (peer->least_ms < RTT_LAN_MS && node->pace.has_sites && entry->wins == 0)
         return GOSSIP_PROMISE_MS; /* A LAN carries any run in that time. */
     if (entry->unproven > GOSSIP_RUN_SIZE_MAX ||
         (entry->wins > 0 && MUCH_FASTER * entry->rate < entry->won_rate))
@@ -190,6 +189,10 @@ static bool beats(const struct gossip_node *node, const struct peer *rival, cons
         theirs->begun_ms == 0 || memcmp(theirs->author, own->author, GOSSIP_ID_SIZE) != 0)
         return false;
     if (theirs->unproven > GOSSIP_RUN_SIZE_MAX || node->now_ms - theirs->new_ms > lap_ms(peer))
+        return false;
+    /* A rival on our LAN takes nothing of the line, so it has no excuse for being slower. */
+    if (rival->least_ms < RTT_LAN_MS && peer_is_elsewhere(peer) &&
+        rate_of(node, theirs) < own->rate)
         return false;
     return MUCH_FASTER * rate_of(node, theirs) >= own->rate &&
            lead_of(node, rival, next) >= lead_of(node, peer, next);

@@ -34,7 +34,7 @@ bool sharing_leaves(struct gossip_node *node, const struct peer *peer,
 {
     struct sharing *sharing = &node->sharing;
 
-    if (sharing->leader == NULL || peer == sharing->leader || peer->near_ms < 2 * RTT_LAN_MS ||
+    if (sharing->leader == NULL || peer == sharing->leader || peer->least_ms < 2 * RTT_LAN_MS ||
         !may_share(node, author))
         return false;
     if (memcmp(author, sharing->author, GOSSIP_ID_SIZE) != 0)

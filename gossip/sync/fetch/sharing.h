@@ -9,8 +9,8 @@
  * THE STATES
  *
  *   racing      The node fetches for itself, and measures that. It shows each whole run to the
- * peers beside it, and takes from them what they have first. following   One of them, the leader,
- * has won a run. The node asks nobody elsewhere for much.
+ *               peers beside it, and takes from them what they have first.
+ *   following   One of them, the leader, has won a run. The node asks nobody elsewhere for much.
  *
  * THE RULES
  *

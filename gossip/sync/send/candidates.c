@@ -279,6 +279,9 @@ bool candidates_are_wanted(struct gossip_node *node, uint64_t bytes)
 
     forwarding->is_around = is_small && has_closed_paths(node);
     forwarding->is_spared = false;
+    /* Only a line that is known to be narrow excuses a forwarder during a long run. */
+    if (node->pace.has_sites && uplink_is_dear(node) && bytes > SMALL_BYTES)
+        uplink_note_copies(node, 1);
     if (uplink_is_dear(node) ||
         !(node->pace.is_remote || (node->pace.has_sites && bytes > SMALL_BYTES)))
         return uplink_is_dear(node);

@@ -7,12 +7,15 @@
 #include "gossip/clocks/uncovered.h"
 #include "gossip/state/pace.h"
 #include "gossip/state/rtt.h"
+#include "gossip/sync/send/flow.h"
 #include "gossip/sync/send/uplink.h"
 
 enum {
     PEERS_MAX = 256,
     FIRST_CHECK_PERIODS = 3,
     LAST_CHECK_MS = 20000,
+    NO_LAN_QUEUE_MS = 100,
+    NO_LAN_MS = 60000,
     UNDER_WAY_MS = 333, /* In a calm cluster, events come at most so often. */
 };
 
@@ -29,9 +32,17 @@ void light_review(struct gossip_node *node)
         alive += peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0;
         far += peer->state == GOSSIP_PEER_ALIVE && peer_is_far(peer);
         has_elsewhere |= peer->state == GOSSIP_PEER_ALIVE && peer_is_elsewhere(peer);
+        /* A short line can be narrow too, and a crowded start makes some peers beyond that line
+         * seem far. */
+        if (peer->least_ms < RTT_LAN_MS && peer->flow != NULL &&
+            peer->flow->congestion.rtt_ms >= NO_LAN_QUEUE_MS &&
+            peer->flow->congested_ms + NO_LAN_MS > node->now_ms)
+            node->light.no_lan_ms =
+                most(node->light.no_lan_ms, peer->flow->congested_ms + NO_LAN_MS);
         has_beside |= peer->state == GOSSIP_PEER_ALIVE && peer->near_ms < RTT_LAN_MS;
     }
-    node->pace.has_sites = has_elsewhere && has_beside && node->lasting.without == 0;
+    node->pace.has_sites = has_elsewhere && has_beside && node->now_ms >= node->light.no_lan_ms &&
+                           node->lasting.without == 0;
     node->pace.is_remote = 2 * far > alive && node->lasting.without == 0;
 }
 

@@ -618,13 +618,6 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
     bool flows = pull->events == FLOW_PULL_EVENTS && pull->request != 0 && flows_have_room(node);
     struct wire_pull copy = *pull;
 
-    if (pull->request == 0 && pull->events == FLOW_PULL_EVENTS) {
-        if (peer->flow == NULL || peer->has_left || !budget_may_answer(node) ||
-            !budget_may_read(node, number))
-            return GOSSIP_DATAGRAM_LIMITED;
-        *ret_error = serve_aside(node, peer, pull);
-        return GOSSIP_DATAGRAM_ACCEPTED;
-    }
     /* The answer to request 0 waits like a push. */
     if (!budget_may_answer(node) || !budget_may_read(node, number) ||
         (pull->request == 0 && peer->flow != NULL && peer->flow->pushes > 0) ||
@@ -636,6 +629,11 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
         pull->records.size <= SEARCHED_IDS * GOSSIP_ID_SIZE)
         peer_set_search_turn(peer, 0);
     withhold(node, peer, &copy);
+    if (pull->request == 0 && pull->events == FLOW_PULL_EVENTS) {
+        *ret_error =
+            peer->flow == NULL || peer->has_left ? GOSSIP_OK : serve_aside(node, peer, &copy);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
     *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
     if (*ret_error >= 0 && !slots_admit_answer(node, peer, &copy))
         want_only_own(node, peer, &copy);
