@@ -4,6 +4,9 @@
 #include <inttypes.h>
 #include <limits.h>
 
+#include "gossip/base/least.h"
+#include "gossip/state/targets.h"
+
 enum {
     IDLE_MS = 120 * SECOND_MS,
     /* A node learns that it is behind a NAT from ways to peers that close, one by one. */
@@ -97,6 +100,28 @@ static uint64_t count_meetings(struct world *world)
     return count;
 }
 
+/* The hellos that have sought lost members so far. *ret_allowed is how many the idle time may add:
+ * one for each side in a period. */
+static uint64_t count_seeks(struct world *world, uint64_t *ret_allowed)
+{
+    uint64_t count = 0;
+
+    *ret_allowed = 0;
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        const struct gossip *gossip = world_gossip(world, i);
+        uint64_t side = 1;
+
+        if (gossip == NULL)
+            continue;
+        for (size_t j = 0; j < gossip->node->peers.count; j++)
+            side += gossip->node->peers.items[j]->state == GOSSIP_PEER_ALIVE;
+        for (size_t j = 0; j < gossip->node->peers.target_count; j++)
+            count += gossip->node->peers.targets[j].seeks;
+        *ret_allowed += IDLE_MS / gossip->node->options.period_ms / side + 1;
+    }
+    return count;
+}
+
 /* In an idle cluster, nodes must save nothing, and send little more than signs of life. */
 void traffic_require_idle(struct campaign *campaign)
 {
@@ -107,6 +132,8 @@ void traffic_require_idle(struct campaign *campaign)
     uint64_t addresses = world->stats.address_saves;
     uint64_t meetings = count_meetings(world);
     bool is_learning;
+    uint64_t seeks_allowed;
+    uint64_t seeks = count_seeks(world, &seeks_allowed);
     uint64_t nodes = world_members_up(world);
     /* Each node asks up to three peers every 30 s, as many again if it has not slowed down yet, and
      * the peer that it watches in each probe period. Every question has an answer. */
@@ -134,6 +161,7 @@ void traffic_require_idle(struct campaign *campaign)
     virtual_network_stats(world_network(world), &before);
     world_run(world, IDLE_MS);
     virtual_network_stats(world_network(world), &after);
+    allowed += least(count_seeks(world, &(uint64_t){0}) - seeks, seeks_allowed);
     /* Two nodes that meet for the first time have news to save, so the cluster was not idle. */
     if (count_meetings(world) > meetings) {
         traffic_require_idle(campaign);

@@ -349,7 +349,7 @@ static void stalled_disk(struct story *story)
     world_run(world, 9 * STORY_SECOND_MS);
     world_set_tap(world, count_sent, &sent);
     world_run(world, 5 * STORY_SECOND_MS);
-    assert_in_range(sent.count, 1, 60);
+    assert_in_range(sent.count, 1, 60 + 30); /* It also answers one seek for each second. */
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS));
     assert_string_equal(story_clock(world, 0), "{n1:1 n2:10 n3:10}");
     story_end(story);

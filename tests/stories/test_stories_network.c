@@ -507,7 +507,7 @@ static void pause_of_a_minute(struct story *story)
     world_set_tap(world, count_said, &said);
     world_resume(world, 0);
     world_run(world, STORY_SECOND_MS);
-    assert_in_range(said.count, 1, 80);
+    assert_in_range(said.count, 1, 80 + 60); /* It also answers one seek for each second. */
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS));
     assert_string_equal(story_clock(world, 0), "{n2:30 n3:30}");
     story_end(story);

@@ -150,6 +150,12 @@ int dialer_try_unknown(struct gossip_node *node, const struct gossip_address *ad
     return GOSSIP_OK;
 }
 
+void dialer_hurry(struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->state == GOSSIP_PEER_SILENT && targets_find(&node->peers, &peer->address) != NULL)
+        (void)dialer_try(node, peer->number, &peer->address); /* A known address needs no room. */
+}
+
 void dialer_urge(const struct gossip_node *node, struct target *target)
 {
     if (!target->urgent)

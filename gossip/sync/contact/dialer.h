@@ -44,6 +44,9 @@ int dialer_try_unknown(struct gossip_node *node, const struct gossip_address *ad
  * something has come from there. */
 void dialer_allow_one(struct peers *peers, struct target *target, uint64_t soon_ms);
 
+/* Something waits for this peer. If it is silent, its next hello goes within a period. */
+void dialer_hurry(struct gossip_node *node, const struct peer *peer);
+
 /* The target gets hellos although its peer is alive, until it answers. */
 void dialer_urge(const struct gossip_node *node, struct target *target);
 

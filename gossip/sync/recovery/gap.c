@@ -18,6 +18,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/fetch/audit.h"
 #include "gossip/sync/fetch/pull.h"
 #include "gossip/sync/progress/receipts.h"
@@ -571,7 +572,7 @@ static void extend_time(const struct gossip_node *node, struct gap *gap)
 
 /* Keeps the pages through an outage, until end_ms at most. Taking a floor holds pruning back, and
  * after a fork own writes too. So a node without room or with such a fork does not wait. */
-static void wait_for_giver(const struct gossip_node *node, struct gap *gap)
+static void wait_for_giver(struct gossip_node *node, struct gap *gap)
 {
     if (gap->screen != SCREEN_PASSED || !lacks_pruned_event(node) ||
         !holdings_takes_part(node->floor.giver))
@@ -580,6 +581,8 @@ static void wait_for_giver(const struct gossip_node *node, struct gap *gap)
         return;
     if (!has_other_giver(node, gap))
         gap->turn_ms = node->now_ms + node_periods(node, OUTAGE_PERIODS);
+    else if (node->now_ms < gap->turn_ms)
+        dialer_hurry(node, node->floor.giver); /* The other giver hears it, so it is not sought. */
     if (node->now_ms < gap->turn_ms)
         fetch_persist(node, &gap->fetch);
 }
