@@ -463,8 +463,8 @@ static enum gossip_verdict take_opening(struct gossip_node *node, struct peer *p
     pace_note_asked(node);
     *ret_error = answer(node, peer->number, digest, &opening);
     readiness_note_opening(node, peer, &opening);
-    /* A far peer may rely on us as its gateway, and we rarely begin an exchange with it. */
-    if (*ret_error >= 0 && peer_is_far(peer))
+    /* The peer may rely on us as its gateway, and we may rarely begin an exchange with it. */
+    if (*ret_error >= 0)
         *ret_error = neighbours_tell_again(node, peer->number);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
