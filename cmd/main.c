@@ -32,7 +32,7 @@ static enum exit_code run(int argc, char **argv)
         argv[1] = version;
     command = command_find(argv[1]);
     if (!command)
-        return command_refuse_verb(argv[1]);
+        return command_refuse_verb(argv[1], argv[2]);
     if (command->is_long)
         ticker_start(command->name);
     line.command = command;

@@ -42,22 +42,24 @@ void plain_folded(size_t count, const char *noun, struct text *ret_text)
     text_add(ret_text, "; --former lists them\n");
 }
 
-void plain_short_clock(const struct names *names, const struct gossip_vclock *clock, size_t width,
-                       struct text *ret_text)
+void plain_short_clock(const struct names *names, const struct gossip_vclock *clock, uint32_t first,
+                       size_t width, struct text *ret_text)
 {
     struct gossip_vclock shown = {0};
     size_t used = strlen("{");
     char *text = NULL;
     int error = GOSSIP_OK;
 
-    for (size_t i = 0; i < clock->count && error >= 0; i++) {
-        if (names_is_folded(names, clock->authors[i]))
+    for (size_t i = 0; i <= clock->count && error >= 0; i++) {
+        uint32_t author = i == 0 ? first : clock->authors[i - 1];
+        uint64_t counter = gossip_vclock_get(clock, author);
+
+        if (counter == 0 || (i > 0 && (author == first || names_is_folded(names, author))))
             continue;
-        used += (size_t)snprintf(NULL, 0, "%s:%" PRIu64 " ", names_get(names, clock->authors[i]),
-                                 clock->counters[i]);
-        if (shown.count > 0 && used + (i + 1 < clock->count ? strlen(" +99") : 0) > width)
+        used += (size_t)snprintf(NULL, 0, "%s:%" PRIu64 " ", names_get(names, author), counter);
+        if (shown.count > 0 && used + (shown.count + 1 < clock->count ? strlen(" +99") : 0) > width)
             break;
-        error = gossip_vclock_set(&shown, clock->authors[i], clock->counters[i]);
+        error = gossip_vclock_set(&shown, author, counter);
     }
     if (error < 0 ||
         gossip_vclock_to_text(&shown, names_write, (void *)(uintptr_t)names, &text) < 0)

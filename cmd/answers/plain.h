@@ -28,9 +28,10 @@ void plain_former(size_t count, const char *noun, struct text *ret_text);
 /* The line under a table that has left out so many of them; nothing if count is 0. */
 void plain_folded(size_t count, const char *noun, struct text *ret_text);
 
-/* The entries that fit about width columns, and the number of the others: {a:3 b:1 +5}. */
-void plain_short_clock(const struct names *names, const struct gossip_vclock *clock, size_t width,
-                       struct text *ret_text);
+/* The entries that fit about width columns, and the number of the others: {a:3 b:1 +5}. That of the
+ * author first is never left out. */
+void plain_short_clock(const struct names *names, const struct gossip_vclock *clock, uint32_t first,
+                       size_t width, struct text *ret_text);
 
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);

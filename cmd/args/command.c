@@ -118,6 +118,9 @@ static void refuse_option(struct command_line *line, const char *word)
 
     if (word[1] != '-' && find_exact(line->command, word + 1, strlen(word + 1)))
         command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
+    else if (strcmp(line->command->name, "get") == 0 &&
+             (strstr(word, "-prefix") || strstr(word, "-recurse")))
+        command_line_refuse(line, "it reads one key; for all under a prefix, use `gossip view`");
     else if (meant && (word[1] == '-' || !line->command->takes_text))
         command_line_refuse(line, "the option %.40s is not known; the nearest is --%s", word,
                             meant);

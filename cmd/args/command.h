@@ -140,7 +140,7 @@ bool command_line_read_key(struct command_line *line, const char *option, const 
                            uint8_t ret_key[GOSSIP_KEY_SIZE]);
 
 /* Prints that there is no verb called name. */
-enum exit_code command_refuse_verb(const char *name);
+enum exit_code command_refuse_verb(const char *name, const char *next);
 
 /* Prints the help of a verb. */
 void command_help(const struct command *command);

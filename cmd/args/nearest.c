@@ -8,17 +8,23 @@
 
 enum { WORD_MAX = 64 };
 
-/* Our word, and those of others between blanks. */
+/* Our word, and those of others between blanks. A slash joins two words. */
 struct synonyms {
     const char *ours;
     const char *theirs;
 };
 
 static const struct synonyms of_verbs[] = {
-    {"put", " set write kv "},
-    {"get", " read "},
+    {"put", " set write kv/put "},
+    {"get", " read kv/get "},
     {"keys", " ls list "},
-    {"delete", " del rm "},
+    {"delete", " del rm kv/delete kv/del "},
+    {"view", " kv/export "},
+    {"load", " kv/import "},
+    {"dev", " agent/-dev "},
+    {"invite", " member/add "},
+    {"restore", " snapshot/restore "},
+    {"", " lock reload "}, /* We have nothing like these, and the near verbs would mislead. */
     {"node", " start agent run serve server daemon "},
     {"node --verbose", " monitor debug trace digest digests "},
     {"publish", " event send emit pub broadcast "},
@@ -28,7 +34,7 @@ static const struct synonyms of_verbs[] = {
     {"relation", " compare "},
     {"status", " info health endpoint stats metrics alarm "},
     {"peers", " nodes rtt reachability ping catalog "},
-    {"remove", " force-leave "},
+    {"remove", " force-leave member/remove "},
     {"stop", " shutdown kill quit "},
     {"init", " keygen create new bootstrap "},
     {"renew", " keyring rotate "},
@@ -105,13 +111,18 @@ static const char *nearer(const char *best, const char *name, const char *word)
                : best;
 }
 
-const char *nearest_verb(const struct command *const *verbs, size_t count, const char *word)
+const char *nearest_verb(const struct command *const *verbs, size_t count, const char *word,
+                         const char *next)
 {
     const char *best = NULL;
+    char both[WORD_MAX + 1];
 
+    snprintf(both, sizeof(both), "%.30s/%.30s", word, next ? next : "");
     for (const struct synonyms *row = of_verbs; row->ours; row++)
-        if (means(row, word))
-            return row->ours;
+        if (means(row, both) || (!best && means(row, word)))
+            best = row->ours;
+    if (best)
+        return *best ? best : NULL;
     for (size_t i = 0; i < count; i++)
         best = nearer(best, verbs[i]->name, word);
     return best;

@@ -10,8 +10,9 @@
 /* How many letters one must add, remove, change or swap to turn name into word. */
 size_t nearest_distance(const char *name, const char *word);
 
-/* The words after `gossip`, or NULL. */
-const char *nearest_verb(const struct command *const *verbs, size_t count, const char *word);
+/* The words after `gossip`, or NULL. next is the word after word, or NULL. */
+const char *nearest_verb(const struct command *const *verbs, size_t count, const char *word,
+                         const char *next);
 
 /* The name of an option of command, or NULL. word is as it was typed, with its dashes. */
 const char *nearest_option(const struct command *command, const char *word);

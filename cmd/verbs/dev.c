@@ -214,6 +214,8 @@ static void show_start(const struct dev *dev, unsigned index)
            shell_word(dev->nodes[index].directory).text, dev->nodes[index].address,
            dev->count > 1 ? " --join " : "",
            dev->count > 1 ? dev->nodes[index ? 0 : 1].address : "");
+    if (dev->is_verbose)
+        printf(" --verbose");
 }
 
 /* code: how the node has ended; -1: it runs. */
@@ -269,11 +271,14 @@ static void show_log(struct dev_node *node, unsigned index)
         return;
     if (fseek(file, node->shown, SEEK_SET) == 0) {
         while (fgets(line, sizeof(line), file) && strchr(line, '\n')) {
-            const char *event = strstr(line, " event=");
+            const char *event = strstr(line, " level=info ");
 
             node->shown += (long)strlen(line);
             if (event && strchr(line, 'T'))
-                fprintf(stderr, "%.13s n%u %s", strchr(line, 'T') + 1, index + 1, event + 1);
+                fprintf(stderr, "%.13s n%u %s", strchr(line, 'T') + 1, index + 1,
+                        event + strlen(" level=info "));
+            else
+                fprintf(stderr, "n%u %s", index + 1, line);
         }
     }
     fclose(file);
@@ -282,7 +287,8 @@ static void show_log(struct dev_node *node, unsigned index)
 /* Prints when a node has ended. Returns when a signal asks us to end. */
 static void stay(struct dev *dev, bool json)
 {
-    while (!is_told_to_end(dev->is_verbose ? LOOK_MS : -1)) {
+    while (!is_told_to_end(dev->is_verbose ? LOOK_MS : -1) &&
+           !(dev->is_verbose && ferror(stderr))) {
         for (unsigned i = 0; i < dev->count; i++) {
             struct dev_node *node = &dev->nodes[i];
             int status;

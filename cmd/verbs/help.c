@@ -228,9 +228,9 @@ static void print_help(void)
            "  gossip get greeting\n");
 }
 
-enum exit_code command_refuse_verb(const char *name)
+enum exit_code command_refuse_verb(const char *name, const char *next)
 {
-    const char *meant = nearest_verb(commands, command_count, name);
+    const char *meant = nearest_verb(commands, command_count, name, next);
     struct text escaped = {0};
 
     text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
@@ -261,7 +261,7 @@ static enum exit_code run_help(struct command_line *line)
     }
     about = command_find(line->arguments[0]);
     if (!about)
-        return command_refuse_verb(line->arguments[0]);
+        return command_refuse_verb(line->arguments[0], NULL);
     command_help(about);
     return EXIT_OK;
 }

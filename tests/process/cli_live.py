@@ -386,7 +386,7 @@ class Top(Fixture):
         self.publish(self.n1, b"\x1b]0;title\x07\n\n\xff" + "\u009b\u202e".encode())
         self.publish(self.n1, ("漢" * 30).encode())
         top = self.top(self.n1)
-        top.shows(re.escape(r"n1:1   \x1b]0;title\x07\n\n\xff\xc2\x9b\xe2\x80\xae") + "$")
+        top.shows(re.escape(r"n1:1   {n1:1}  \x1b]0;title\x07\n\n\xff\xc2\x9b\xe2\x80\xae") + "$")
         top.resize(20, 31)
         self.assertLessEqual(max(map(len, top.shows("BEHIND$"))), 31)
         top.shows("n1:2   漢{6}>$")
@@ -395,11 +395,11 @@ class Top(Fixture):
 
     def test_fifty_peers_scroll(self):
         top = self.top(self.play_fifty_peers())
-        top.shows(r"(?s)all 50 peers answer.*^p11 .* order \d+.*members 1-12 of 51")
+        top.shows(r"(?s)all 50 peers answer.*^p10 .* order \d+.*members 1-11 of 51")
         top.type(b"\x1b[B\x1b[6~")
-        top.shows("(?s)WHY\np13 .*members 14-25 of 51")
+        top.shows("(?s)WHY\np12 .*members 13-23 of 51")
         top.type(b"     ")
-        top.shows("(?s)^p50 .*members 40-51 of 51")
+        top.shows("(?s)^p50 .*members 41-51 of 51")
         top.resize(70, 100)
         top.shows("(?s)^p1 .*^p50 .*^q quits$")
 

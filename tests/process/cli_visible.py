@@ -9,7 +9,6 @@ import json
 import os
 import re
 import shutil
-import signal
 import socket
 import subprocess
 import sys
@@ -75,8 +74,8 @@ class VerboseTest(Fixture):
         with subprocess.Popen(["timeout", str(PATIENCE), GOSSIP, "dev", "-v", "2"], stdout=subprocess.DEVNULL,
                               stderr=subprocess.PIPE, text=True, env=environment(TMPDIR=self.root)) as dev:
             self.assertTrue(any(" n2 event=exchange node=n1 " in line for line in dev.stderr))
-            dev.send_signal(signal.SIGTERM)
-            dev.communicate()
+            dev.stderr.close()
+            self.assertEqual(dev.wait(), OK, "it ends with its reader")
 
 
 class ClockTest(Fixture):
@@ -90,7 +89,7 @@ class ClockTest(Fixture):
         self.do(name, "wait", "clock", "a:1")
         self.do(name, "publish", "third")
         wait_until(lambda: "third" in self.do("a", "top"), "top shows it")
-        self.assertRegex(self.do("a", "top"), r"\{a:1 b:1 \+1\} +third")
+        self.assertRegex(self.do("a", "top"), r"\{c+:1 \+2\} +third")
 
 
 class HelpTest(Fixture):
@@ -106,6 +105,8 @@ class HelpTest(Fixture):
         for typed, meant in [("stauts", "`gossip status`"), ("gte", "`gossip get`"), ("agent", "`gossip node`"),
                              ("node --lisen x", "is --listen"), ("node -bind=x", "is --listen"),
                              ("node --log-level debug", "is --verbose"), ("get --data-dir x k", "is --dir"),
+                             ("kv get k", "`gossip get`"), ("agent -dev", "`gossip dev`"), ("reload", "lists them"),
+                             ("get k --prefix", "`gossip view`"),
                              ("frobnicate", "lists them"), ("put k -d", "put `--`"), ("status --json=1", "needs no value"),
                              ("x" * 5000, "there is no verb")]:
             self.check(gossip(*typed.split()), USAGE, err=meant)

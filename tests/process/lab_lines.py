@@ -73,15 +73,18 @@ class OptionsTest(Fixture):
             self.assertLess(max(others), 1.2 * plain, layout)
 
     def test_pruning_is_on_time_after_a_shop_has_closed(self):
-        for layout in "", "topology tree 5":
+        for layout in "", "topology tree 5", "nat n2..n6":
             for end in "stop", "kill":
                 with self.subTest(layout=layout, end=end):
-                    self.play(f"nodes 6\nconfig * keep = 20min\n{SITES}{layout}\nat 10m publish n2\nat +10s {end} n6\n"
-                              "at 30m expect pruned n1..n5 1 within 90s")
+                    self.play(f"nodes 6\nkeep 20m\nlink latency 40ms\n{layout}\nat 10m every 10s until 15m publish n2\n"
+                              f"at 915s {end} n5\nat 35m expect pruned n1 n2 n3 >= 31 within 1m")
 
-    def test_a_shop_that_stops_shows_what_it_has(self):
-        self.play(f"nodes 6\nconfig * keep = 20min\n{SITES}" + "".join(f"at {600 + 20 * i}s publish n2\n" for i in range(6))
-                  + "at +2s stop n6\nat 32m expect pruned n1..n5 6 within 2m")
+    def test_with_a_long_keep_the_nodes_still_learn_what_a_shop_had(self):
+        """It shows that when it stops, and the others ask now and then."""
+        for layout, end in ("", "at 902s stop"), ("topology tree 5", "at 22m kill"), ("nat n2..n6", "at 22m kill"):
+            with self.subTest(layout=layout):
+                self.play(f"nodes 6\nkeep 7d\nlink latency 40ms\n{layout}\nat 10m every 10s until 15m publish n2\n"
+                          f"{end} n5\nat 25m prune n3\nexpect pruned n3 >= 31 within 10s")
 
 
 class ChangeTest(Fixture):

@@ -75,7 +75,7 @@ static void add_node(const struct live *live, const struct subject *subject, boo
     verdict_add_lines(subject, strlen("network  "), text);
     add_problems(subject, text);
     colour_add(text, subject->colour, COLOUR_HEADING, "clock", 9);
-    plain_short_clock(subject->names, gossip_clock(subject->gossip),
+    plain_short_clock(subject->names, gossip_clock(subject->gossip), gossip_self(subject->gossip),
                       is_narrow ? CLOCK_WIDTH : 2 * CLOCK_WIDTH, text);
     text_add(text, "\n");
     colour_add(text, subject->colour, COLOUR_HEADING, "events", 9);
@@ -147,11 +147,12 @@ static int write_dot(const struct subject *subject, struct gossip_dot dot, char 
 }
 
 static void add_events(const struct recent *recent, const struct subject *subject, size_t limit,
-                       size_t clock_max, struct text *text)
+                       bool is_narrow, struct text *text)
 {
     const struct recent_event *events[RECENT_KEPT];
     size_t count = recent_find(recent, subject->gossip, 0, events, limit);
     int width = (int)strlen("EVENT");
+    size_t clock_max = is_narrow ? NARROW_CLOCK_WIDTH : CLOCK_WIDTH;
     size_t clock_width = strlen("CLOCK");
     struct text clock = {0};
     char cell[CELL_SIZE];
@@ -160,11 +161,13 @@ static void add_events(const struct recent *recent, const struct subject *subjec
         int size = write_dot(subject, events[i]->dot, cell);
 
         width = size > width ? size : width;
-        plain_short_clock(subject->names, &events[i]->clock, clock_max, &clock);
+        plain_short_clock(subject->names, &events[i]->clock, events[i]->dot.author, clock_max,
+                          &clock);
         clock_width = clock.size > clock_width ? clock.size : clock_width;
         text_clear(&clock);
     }
-    colour_add(text, subject->colour, COLOUR_HEADING, "WRITTEN", 11);
+    if (!is_narrow)
+        colour_add(text, subject->colour, COLOUR_HEADING, "WRITTEN", 11);
     colour_add(text, subject->colour, COLOUR_HEADING, "EVENT", (size_t)width + 2);
     colour_add(text, subject->colour, COLOUR_HEADING, "CLOCK", clock_width + 2);
     colour_add(text, subject->colour, COLOUR_HEADING, "DATA", 0);
@@ -172,11 +175,15 @@ static void add_events(const struct recent *recent, const struct subject *subjec
         text_add(text, " (a sample of the events)");
     text_add(text, "\n");
     for (size_t i = 0; i < count; i++) {
-        add_time_of_day(text, events[i]->time_ms);
+        if (!is_narrow) {
+            add_time_of_day(text, events[i]->time_ms);
+            text_add(text, "  ");
+        }
         write_dot(subject, events[i]->dot, cell);
-        plain_short_clock(subject->names, &events[i]->clock, clock_max, &clock);
+        plain_short_clock(subject->names, &events[i]->clock, events[i]->dot.author, clock_max,
+                          &clock);
         text->failed |= clock.failed;
-        text_print(text, "  %-*s  %-*s  %s\n", width, cell, (int)clock_width,
+        text_print(text, "%-*s  %-*s  %s\n", width, cell, (int)clock_width,
                    clock.failed ? "" : clock.data,
                    events[i]->text.data ? events[i]->text.data : "");
         text_clear(&clock);
@@ -190,6 +197,5 @@ void live_plain(const struct live *live, const struct subject *subject, size_t l
     text_add(ret_text, "\n");
     add_members(&live->lags, subject, is_narrow, ret_text);
     text_add(ret_text, "\n");
-    add_events(&live->recent, subject, limit, is_narrow ? NARROW_CLOCK_WIDTH : CLOCK_WIDTH,
-               ret_text);
+    add_events(&live->recent, subject, limit, is_narrow, ret_text);
 }

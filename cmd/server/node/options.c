@@ -405,8 +405,15 @@ const struct command_option node_option_table[] = {
      .value = "TIME",
      .text = "a member that no node has heard for so long is a problem, and not only a warning "
              "(never)"},
-    {.name = "keep",
+    {.name = "restorable",
      .heading = "The disk",
+     OPTION_BY(read_restorable, struct node_options, restorable),
+     .words = "start",
+     .since = 3,
+     .text = "the machine may be restored from a snapshot: after a reboot, open a new epoch unless "
+             "the node was stopped cleanly and all members answer; with --restorable=start, after "
+             "each start"},
+    {.name = "keep",
      .repeats = true,
      OPTION_BY(amount_read_keep, struct node_options, keep),
      .since = 3,
@@ -430,13 +437,6 @@ const struct command_option node_option_table[] = {
      .value = "TIME",
      .text = "keep no events for a member that was not heard for this long; use the same at all "
              "nodes (30d)"},
-    {.name = "restorable",
-     OPTION_BY(read_restorable, struct node_options, restorable),
-     .words = "start",
-     .since = 3,
-     .text = "the machine may be restored from a snapshot: after a reboot, open a new epoch unless "
-             "the node was stopped cleanly and all members answer; with --restorable=start, after "
-             "each start"},
     {.name = "payload-max",
      .heading = "Traffic",
      OPTION_AMOUNT(struct node_options, node.payload_max, MEASURE_SIZE, 1, 1, GOSSIP_PAYLOAD_MAX),

@@ -1,6 +1,5 @@
 #include "cmd/server/node/verbose.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,9 +31,10 @@ static void note(void *context, const struct activity *activity)
                                             [ACTIVITY_REFUSAL] = MESSAGE_DATAGRAM_REFUSED};
     struct verbose *verbose = context;
     enum message message = messages[activity->kind];
-    bool is_kept = log_admits(verbose->log, message, verbose->waiting[message]);
+    bool is_kept =
+        log_admits(verbose->log, message,
+                   verbose->count < ACTIVITIES_MAX ? verbose->waiting[message] : SIZE_MAX);
 
-    assert(verbose->count < ACTIVITIES_MAX);
     if (activity->kind == ACTIVITY_SAVE)
         verbose->last_save = is_kept ? &verbose->activities[verbose->count] : NULL;
     if (is_kept) {
@@ -123,7 +123,8 @@ static void write_line(const struct verbose *verbose, const struct names *names,
         log_begin(log, MESSAGE_CLOCK_SAVED);
         add_ranges(log, FIELD_RAISED, names, activity);
         if (names && activity == verbose->last_save) {
-            plain_short_clock(names, gossip_clock(verbose->gossip), CLOCK_WIDTH, &clock);
+            plain_short_clock(names, gossip_clock(verbose->gossip), gossip_self(verbose->gossip),
+                              CLOCK_WIDTH, &clock);
             add_text(log, FIELD_CLOCK, &clock);
         }
         break;
