@@ -373,8 +373,8 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     for (size_t i = 0; i < count; i++) {
         memcpy(needs[i].author, peer->pull.wants[i].author, GOSSIP_ID_SIZE);
         needs[i].last = peer->pull.wants[i].last;
-        /* After a whole answer, the peer has more only of authors that have reached their horizon.
-         */
+        /* After a whole answer, the peer can have more only of those authors that have reached
+         * their horizon. */
         if (peer->pull.is_paced && authors_tail(&node->authors, needs[i].author) == needs[i].last)
             needs[i].last = least(needs[i].last + GOSSIP_SEAL_EVERY, GOSSIP_COUNTER_MAX);
         else if (!peer->pull.more)

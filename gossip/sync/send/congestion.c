@@ -117,9 +117,10 @@ static void grow(struct congestion *congestion, const struct congestion_round *r
         congestion->caution = CAUTION_MOST;
     if (congestion->caution == 0 && congestion->window > WINDOW_LARGE)
         congestion->caution = 1;
-    /* Such a path hides both signs of a full queue, so a doubled window would mostly be lost. */
+    /* Such a path hides both signs of a full queue, so a doubled window would mostly be lost. On a
+     * slow line, a small window fills the queue too. */
     if (is_mixed(congestion) && congestion->chance >= CHANCE_BLINDING &&
-        congestion->window >= WINDOW_OPEN)
+        (congestion->window >= WINDOW_OPEN || round->rtt_ms >= QUEUE_LONG_MS))
         congestion->caution = (unsigned)most(congestion->caution, CAUTION_BLIND);
     congestion->window +=
         most(least(congestion->window >> (congestion->caution + 2) / 3, proven), WINDOW_LEAST / 4);
