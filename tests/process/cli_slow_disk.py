@@ -210,11 +210,14 @@ class AfterTheSyncTest(Fixture):
         self.assertEqual([connection.getresponse().status for connection in sent], [200, 401] * 3)
 
     def test_a_client_may_close_its_half(self):
-        with self.held_put(f"delay_enter={PATIENCE}s"):
+        def put(_):
             sent = self.send(WRITER, "PUT", b"1")
             sent.sock.shutdown(socket.SHUT_WR)
-            self.keep_reading(0.02)
-        self.assertEqual(sent.getresponse().status, 200)
+            return sent.getresponse().status
+
+        self.slow_down("delay_enter=30000")
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            self.assertEqual(set(pool.map(put, range(150))), {200})
 
     def test_the_time_to_show_a_token_begins_after_it(self):
         late = SidecarFixture.connect(self)
