@@ -29,9 +29,8 @@
 
 /* Beside a store: the copy that a process has made when the store's files lost their names. */
 #define RESCUED_ENDING ".rescued"
-#define EARLIER_ENDING                                                                             \
-    RESCUED_ENDING ".earlier" /* Such a copy, once a new store has its place.                      \
-                               */
+/* Such a copy, once a new store has its place. */
+#define EARLIER_ENDING RESCUED_ENDING ".earlier"
 #define RESCUED_REFUSAL                                                                            \
     "%s: its files were deleted or replaced while in use; %s; or, to go on without those writes, " \
     "move that copy away"
