@@ -21,7 +21,7 @@ static inline void halt_far(void)
         for (size_t j = 0; j < node->peers.count; j++) {
             struct peer *peer = node->peers.items[j];
 
-            peer->rtt_ms = peer->near_ms = FAR_MS;
+            peer->rtt_ms = peer->near_ms = peer->least_ms = FAR_MS;
             peer->holdings.version = GOSSIP_VERSION_NUMBER(0, 7, 0);
         }
         node->pace.alert_ms = node->pace.events_ms = 0;

@@ -89,7 +89,7 @@ GUARD(peer_that_relies_on_our_reports_is_told_of_a_loss)
     }
 }
 
-GUARD(far_peer_that_begins_an_exchange_gets_the_list_again)
+GUARD(peer_that_begins_an_exchange_gets_the_list_again)
 {
     for (int is_far = 0; is_case(is_far, 2); is_far++) {
         halt(3);
@@ -102,7 +102,7 @@ GUARD(far_peer_that_begins_an_exchange_gets_the_list_again)
         lose_mail();
         OK(exchange_begin(n2, peer_of(n2, n1)->number));
         assert_int_equal(carry(n2, n1, MESSAGE_DIGEST), GOSSIP_DATAGRAM_ACCEPTED);
-        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), is_far);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), 1);
     }
 }
 
@@ -114,7 +114,7 @@ int main(void)
         GUARD_TEST(quiet_node_that_a_peer_misses_is_asked_at_once),
         GUARD_TEST(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it),
         GUARD_TEST(peer_that_relies_on_our_reports_is_told_of_a_loss),
-        GUARD_TEST(far_peer_that_begins_an_exchange_gets_the_list_again),
+        GUARD_TEST(peer_that_begins_an_exchange_gets_the_list_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
