@@ -75,7 +75,7 @@ SHOWN = {
         None),
     "FIRST_COMES": (
         "three-branches", "expect converged within 4m",
-        r'n1:6 "6", .* is at n2\nn1:6 "9", .* is at n1 n3 n4\n', None),
+        r"n2 has \{n1:5 n1'2:13\}\nn3 has \{n1:8 n1'2:13\}\n", None),
     "REVIVE": ("revived-value", 'expect values * "door/ann" none', r'"allowed"', "I12 finality"),
     "REMOVE_CUTS": ("removed-while-lagging", 'expect values * "order" "paid"', r"none", None),
     "LOCK_OUT": ("locked-out", "admit n3 by n1", r"has not refused that node", None),

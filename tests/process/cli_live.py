@@ -389,7 +389,7 @@ class Top(Fixture):
         top.shows(re.escape(r"n1:1   {n1:1}  \x1b]0;title\x07\n\n\xff\xc2\x9b\xe2\x80\xae") + "$")
         top.resize(20, 31)
         self.assertLessEqual(max(map(len, top.shows("BEHIND$"))), 31)
-        top.shows("n1:2   漢{6}>$")
+        top.shows(r"n1:2   \{n1:2\}  漢{7}>$")
         top.resize(1, 1)
         top.shows("^>$")
 
