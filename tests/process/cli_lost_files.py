@@ -167,12 +167,22 @@ class LossTest(Fixture):
         os.unlink(moved / "store.db.reserve")
         os.mkdir(moved / "store.db.reserve")
         os.unlink(moved / DATABASE)
-        self.check(gossip("stop", "--dir", moved), INPUT_OUTPUT, err="gossip restore")
+        node.wait_line("event=failed")
         node.end()
         os.rmdir(moved / "store.db.reserve")
         self.assertFalse((directory / "store.db.rescued").exists())
         self.assertTrue(self.follow_step(node))
         self.assertEqual(self.keys_after_start(str(moved)), {"first"})
+
+    def test_a_stop_that_finds_the_loss_names_the_step(self):
+        for attempt in range(10):  # The node may find the loss by itself, just before the request.
+            directory, node = self.started_with_key(directory=self.path(f"n{attempt}"))
+            os.unlink(directory / DATABASE)
+            result = gossip("stop", "--dir", directory)
+            node.end()
+            if result.code == OK or "gossip restore" in result.err:
+                break
+        self.check(result, INPUT_OUTPUT, err="gossip restore")
 
     def test_a_link_to_the_database_is_watched_too(self):
         for is_link_replaced in (True, False):
