@@ -192,7 +192,7 @@ static void test_fields_and_levels(void **state)
 /* What the library has to tell is called the same in the log, and has a row of its own. */
 static void test_notices(void **state)
 {
-    uint64_t taken = 0;
+    bool taken[MESSAGES] = {false};
     enum gossip_notice_kind kind = 0;
 
     (void)state;
@@ -200,8 +200,8 @@ static void test_notices(void **state)
         enum message message = message_of_notice(kind);
 
         assert_string_equal(message_row(message)->name, gossip_notice_name(kind));
-        assert_false(taken >> message & 1);
-        taken |= UINT64_C(1) << message;
+        assert_false(taken[message]);
+        taken[message] = true;
     }
     assert_int_equal(kind, GOSSIP_NOTICE_DIRECTORY_GONE + 1);
 }
