@@ -74,13 +74,28 @@ static uint64_t restored_ms(const struct gossip_node *node)
     return node->lasting.start.began_set_back ? node->lasting.start.ms + GOSSIP_ALONE_MS : 0;
 }
 
+/* Whether nobody talks to peer any more. */
+static bool is_gone(const struct peer *peer)
+{
+    return peer->end != NULL || (peer->has_left && peer->state != GOSSIP_PEER_ALIVE);
+}
+
+static bool is_last_member(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (!is_gone(node->peers.items[i]))
+            return false;
+    }
+    return true;
+}
+
 /* A put or delete waits for the events that it had seen, so that its copy replaces them. They may
- * be lost, so it waits at most LEARN_MS. */
+ * be lost, so it waits at most LEARN_MS, and only while a member remains that could send them. */
 static bool waits_for_past(const struct gossip_node *node, const struct original *original)
 {
     return original->keyed != NULL &&
            (node->reissue.learn_ms == 0 || node->reissue.learn_ms > node->now_ms) &&
-           keyed_original_lacks_past(node, original->keyed);
+           keyed_original_lacks_past(node, original->keyed) && !is_last_member(node);
 }
 
 /* A forgotten put needs all that peers have: any write may have replaced it. */
@@ -122,8 +137,8 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
             is_alive ? reissue->learn_ms
                      : most(silent_ms(node), reissue->has_diverged ? 0 : restored_ms(node));
 
-        if (peer->end != NULL || (peer->has_left && !is_alive))
-            continue; /* Nobody talks to it any more. */
+        if (is_gone(peer))
+            continue;
         if (is_alive)
             *ret_is_alone = false;
         if (is_alive && has_shown(node, peer))

@@ -18,6 +18,7 @@ from pathlib import Path
 
 from fixture import (GOSSIP, OK, PATIENCE, USAGE, CommandFixture, Connection, environment, gossip, in_namespaces,
                      is_sanitized, wait_until)
+from set_back import set_back
 
 
 def address_of(node):
@@ -118,6 +119,29 @@ class CauseTest(Fixture):
         self.do("b", "publish", "--lines", stdin=b"x\n" * 2000)
         wait_until(lambda: "b writes more than the budget" in self.do("a", "status"), "a warns")
         self.do("a", "status", "--exit-code")
+
+    def test_status_says_that_writes_wait_after_a_fork(self):
+        """b is set back. It learns of its fork from a, which goes while b still waits for the silent c."""
+        a, b = self.start_two()
+        c = self.start(self.init("c", cluster=self.path("a/cluster.key")), "--join", b.address)
+        self.do("b", "put", "k", "old", "--received-by", "2")
+        c.end()
+        b.end()
+        files = self.tree(b.directory)
+        b = self.start(b.directory, "--join", a.address)
+        self.do("b", "put", "k", "forgotten", "--received-by", "1")
+        a.end()
+        b.end()
+        set_back(b.directory, files)
+        b = self.start(b.directory, "--alone-after", "1ms", "--period", "4s")
+        self.do("b", "put", "k", "new")
+        a = self.start(a.directory, "--join", b.address)
+        b.wait_line("event=cut")
+        a.end()
+        wait_until(lambda: re.search("wait to be written again.*`gossip remove`", self.do("b", "status")), "b warns")
+        self.do("b", "remove", "--cluster", self.path("a/cluster.key"), "a", "c")
+        wait_until(lambda: b"new" in gossip("get", "--dir", b.directory, "k").out, "the put is back")
+        self.assertNotIn("written again", self.do("b", "status"))
 
     def test_damaged_datagrams_are_not_taken_for_another_cluster(self):
         relay, is_flipping = socket.socket(socket.AF_INET, socket.SOCK_DGRAM), threading.Event()

@@ -118,6 +118,36 @@ class StudiesTest(LabTest):
         for pruning in "", "at 60s prune *\nexpect pruned * >= 4":
             self.play(SET_BACK % pruning, "--seeds", "1..20")
 
+    def test_the_last_member_does_not_wait_for_what_a_forgotten_put_had_seen(self):
+        """The spare goes while it sends the newcomer's events, which the put of "note" had seen."""
+        self.play("""nodes office shop spare late down late
+            put shop "price" "old"
+            at 12s stop shop
+            backup shop
+            start shop
+            at 13s put shop "first" "forgotten"
+            at 19s stop office
+            config late join = spare
+            start late
+            at 35s publish late 40 of 60KiB
+            expect converged within 5s
+            at 41s put shop "note" "forgotten"
+            at 50s stop shop spare late
+            restore shop machine
+            start shop
+            at 65s put shop "price" "new"
+            at 70s start office
+            expect values shop "price" "old" within 2m
+            stop office
+            link spare -> shop bandwidth 10KiB/s
+            start spare
+            wait 5s
+            stop spare
+            wait 5m
+            remove office spare late by shop
+            expect values shop "price" "new" within 1s
+            """, "--seeds", "1..4")
+
     def test_a_write_that_is_cut_short_is_told(self):
         self.assertIn("n1 notices: it ends before 1 write is acknowledged", self.play("nodes 1\nat 3s publish n1\nat 3s kill n1\n"))
         self.assertNotIn("notices", self.play("nodes 1\nat 3s publish n1\nat +1s kill n1\n"))
