@@ -214,20 +214,32 @@ static bool is_at_its_path(const struct sqlite_names *names)
 }
 
 /* Whether the path leads to a store of this node in another directory, as after a move to another
- * volume. */
-static bool is_superseded(struct sqlite_names *names, struct sqlite_database *database)
+ * volume. To ask a store costs several commits, so only a thorough look asks a stranger again. */
+static bool is_superseded(struct sqlite_names *names, struct sqlite_database *database,
+                          bool is_thorough)
 {
+    struct file_number stranger = names->stranger;
     struct file_number home;
+    struct file_number found;
+    enum likeness likeness;
     char path[PATH_MAX];
     struct stat status;
 
-    if (stat(names->written, &status) < 0 ||
-        file_number_is((struct file_number){status.st_ino, status.st_dev}, names->database.file))
+    names->stranger = (struct file_number){0};
+    if (stat(names->written, &status) < 0)
         return false;
+    found = (struct file_number){status.st_ino, status.st_dev};
     snprintf(path, sizeof(path), "%.*s.", (int)(last_part(names->written) - names->written),
              names->written);
-    return file_number_read(AT_FDCWD, path, &home) && !file_number_is(home, names->home.file) &&
-           compare(database, names->written, true, SELECT_OWN_KEY) == LIKENESS_SAME;
+    if (file_number_is(found, names->database.file) || !file_number_read(AT_FDCWD, path, &home) ||
+        file_number_is(home, names->home.file))
+        return false;
+    likeness = !is_thorough && file_number_is(found, stranger)
+                   ? LIKENESS_OTHER
+                   : compare(database, names->written, true, SELECT_OWN_KEY);
+    if (likeness == LIKENESS_OTHER)
+        names->stranger = found;
+    return likeness == LIKENESS_SAME;
 }
 
 /* That store began as a copy of ours. So it has all if it has our records, and our last event under
@@ -242,6 +254,17 @@ static bool successor_has_all(struct sqlite_names *names, struct sqlite_database
              "), (SELECT total(floor) FROM authors))",
              names->acknowledged);
     return compare(database, names->written, true, sql) == LIKENESS_SAME;
+}
+
+/* If we made a checkpoint between the copies of the database and of its log, the last pages are
+ * there, and earlier ones are not. */
+static bool is_successor_whole(struct sqlite_names *names, const struct sqlite_database *database)
+{
+    struct sqlite_database other = {.files = database->files, .path = names->written, .pin = -1};
+    char answer[ANSWER_SIZE] = "";
+
+    return sqlite_file_ask(&other, true, "PRAGMA quick_check(1)", answer, sizeof(answer)) >= 0 &&
+           strcmp(answer, "ok") == 0;
 }
 
 /* A checkpoint overwrites the database in place. That is safe only if the next start finds that
@@ -345,18 +368,15 @@ static enum store_files give_way(struct sqlite_names *names, struct sqlite_room 
     for (unsigned ms = 0; ms < PATIENCE_MS && !successor_has_all(names, database);
          ms += COPY_PAUSE_MS)
         nanosleep(&(struct timespec){.tv_nsec = COPY_PAUSE_MS * 1000000L}, NULL);
-    if (successor_has_all(names, database)) {
+    if (successor_has_all(names, database) && is_successor_whole(names, database)) {
         explanation_set(&database->explanation,
                         "%s: now leads to a copy of the store, which has all that was "
                         "acknowledged; start the node again",
                         names->written);
         return STORE_FILES_IN_PLACE;
     }
-    /* A rescued file also keeps a service manager from starting the node on that copy. */
-    if (rescue_by_copy(room, names->written, names->written) == STORE_FILES_COPIED)
-        return STORE_FILES_COPIED;
     if (sqlite_names_are_lost(names))
-        return STORE_FILES_STRANDED;
+        return rescue_by_copy(room, names->written, names->written);
     explanation_set(&database->explanation,
                     "%s: now leads to a copy of the store that lacks acknowledged writes; to keep "
                     "them, put the directory of %s in its place before you start the node",
@@ -461,7 +481,7 @@ static enum store_files find_state(struct sqlite_names *names, struct sqlite_roo
     }
     if (is_usual || names->is_given_up || database->failure == GOSSIP_ERR_DAMAGED)
         return state;
-    if (is_superseded(names, database))
+    if (is_superseded(names, database, is_thorough))
         return give_way(names, room);
     state = state == STORE_FILES_STRANDED ? rescue(names, room) : await_names(names, room);
     if (state > STORE_FILES_MOVED || names->is_given_up || !is_thorough)

@@ -27,7 +27,8 @@ struct sqlite_names {
     char *log_path;
     char *from_parent; /* "../" and the name of the directory of that path. */
     struct watched_name database, log, link, home, parent;
-    bool is_given_up;      /* Another node's store has the name now. */
+    struct file_number stranger; /* Another node's store, to which the path led at the last look. */
+    bool is_given_up;            /* Another node's store has the name now. */
     uint64_t acknowledged; /* The last delivery of a save that has succeeded. The caller sets it. */
     enum store_files state;
 };

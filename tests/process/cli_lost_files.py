@@ -298,7 +298,7 @@ class MoveTest(Fixture):
                 self.assertNotEqual(program.getresponse().status, 200)
         self.assertEqual(node.process.wait(PATIENCE), INPUT_OUTPUT)
         node.end()
-        self.assertEqual((directory / "store.db.rescued").exists(), is_written)
+        self.assertEqual((directory / "store.db.rescued").exists(), is_written and is_removed)
         return str(directory), node
 
     def test_a_whole_copy_needs_only_a_start(self):
@@ -310,12 +310,41 @@ class MoveTest(Fixture):
         self.assertTrue(self.follow_step(node))
         self.assertIn("second", self.keys_after_start(directory))
 
-    def test_no_start_hides_them_while_the_original_is_left(self):
+    def test_an_original_that_is_left_is_named_and_hinders_no_start(self):
         directory, node = self.move(is_written=True, is_removed=False)
-        self.assertIn("gossip restore", gossip("node", "--dir", directory).err)
-        self.assertTrue(self.follow_step(node))
-        self.assertIn("second", self.keys_after_start(directory))
+        self.assertIn(f"put the directory of {self.path('original')}/store.db in its place", "".join(node.lines))
+        self.assertEqual(self.keys_after_start(directory), {"first"})
         self.assertIn("second", self.keys_after_start(self.path("original")))
+
+    def test_a_checkpoint_between_the_copies_of_the_two_files(self):
+        directory, node = self.started_with_key()
+        copy = Path(self.path("copy"))
+        copy.mkdir(0o700)
+        Writer(str(directory), 500).join(PATIENCE)
+        before = Path(shutil.copy2(directory / DATABASE, copy)).read_bytes()
+        writer = Writer(str(directory), 600)
+        writer.join(PATIENCE)
+        self.assertNotEqual((directory / DATABASE).read_bytes(), before)
+        shutil.copytree(directory, copy, ignore=shutil.ignore_patterns("api.sock", DATABASE), dirs_exist_ok=True)
+        shutil.rmtree(directory)
+        os.symlink("copy", directory)
+        self.assertEqual(node.end()[0], INPUT_OUTPUT)
+        self.assertTrue(self.follow_step(node), node.lines)
+        self.assertEqual(self.keys_after_start(str(directory)), {"first", *writer.acknowledged})
+
+    def test_another_node_at_the_old_path_is_not_read_for_each_commit(self):
+        directory, node = self.started_with_key()
+        os.rename(directory, self.path("renamed"))
+        self.started_with_key("n2", str(directory))
+        trace = self.path("trace")
+        with subprocess.Popen(["strace", "-p", str(node.process.pid), "-o", trace, "-e", "trace=openat"],
+                              stderr=subprocess.PIPE, text=True) as tracer:
+            self.assertIn("attached", tracer.stderr.readline())
+            begun = time.monotonic()
+            Writer(self.path("renamed"), 300).join(PATIENCE)
+            tracer.terminate()
+        looks = 2 + 4 * (time.monotonic() - begun)  # A thorough look is due four times a second.
+        self.assertLessEqual(Path(trace).read_text(encoding="utf-8").count(f'{directory}/{DATABASE}"'), looks)
 
 
 class DirectoryTest(Fixture):
