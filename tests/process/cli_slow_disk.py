@@ -209,6 +209,21 @@ class AfterTheSyncTest(Fixture):
             self.keep_reading(0.02)
         self.assertEqual([connection.getresponse().status for connection in sent], [200, 401] * 3)
 
+    def test_it_also_judges_a_late_body_and_a_chunked_one(self):
+        head = "PUT /v1/value?key=k HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer %s\r\n%s"
+        late, chunked = SidecarFixture.connect(self), SidecarFixture.connect(self)
+        with self.held_put(f"delay_enter={PATIENCE}s") as (answer, end):
+            self.write_tokens(LINES.replace(f"{READER} read", f"{WRONG} write"))
+            late.send((head % (READER, "Content-Length: 1\r\n\r\n")).encode())
+            chunked.connect()
+            chunked.sock.send((head % (WRONG, "Transfer-Encoding: chunked\r\n\r\n1\r\nv\r\n0\r\n\r\n")).encode(), socket.MSG_MORE)
+            chunked.sock.shutdown(socket.SHUT_WR)
+            self.keep_reading(0.02)
+            end()
+            self.check(answer.result(), OK)
+        late.send(b"v")
+        self.assertEqual([each.sock.recv(12) for each in (late, chunked)], [b"HTTP/1.1 401", b"HTTP/1.1 200"])
+
     def test_a_client_may_close_its_half(self):
         def put(_):
             sent = self.send(WRITER, "PUT", b"1")

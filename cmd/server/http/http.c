@@ -232,8 +232,7 @@ static bool receive(void *http, struct connection *connection, const struct requ
     if (!exchange)
         return saving_puts_off_head(http, (struct caller *)connection, part) ||
                receive_head(http, connection, part->method, request);
-    if (!saving_rejudge(exchange) && part->size > 0)
-        return false;
+    saving_rejudge(exchange);
     if (part->size > 0)
         return body_take(exchange, part->data, part->size);
     if (saving_puts_off(exchange, part))

@@ -28,7 +28,8 @@ bool body_is_refused(struct exchange *exchange)
     const char *length = connection_header(exchange->connection, "Content-Length");
     bool waits = expect && *expect;
 
-    if (bearer_lacks_token(exchange) &&
+    /* During a save, a stranger gets here only if it has sent all and closed its half. */
+    if (bearer_lacks_token(exchange) && !exchange->caller->is_unjudged &&
         (waits || connection_header(exchange->connection, "Transfer-Encoding") ||
          (length && strtoull(length, NULL, 10) > ANONYMOUS_BODY_MAX)))
         bearer_refuse(exchange);

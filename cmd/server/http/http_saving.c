@@ -43,13 +43,12 @@ bool saving_puts_off_head(struct http *http, struct caller *caller, const struct
     return true;
 }
 
-bool saving_rejudge(struct exchange *exchange)
+void saving_rejudge(struct exchange *exchange)
 {
     if (exchange->http->is_saving || !exchange->caller->is_unjudged)
-        return true;
+        return;
     exchange->caller->is_unjudged = false;
     bearer_read_token(exchange);
-    return !bearer_lacks_token(exchange);
 }
 
 static void put_off(struct exchange *exchange)

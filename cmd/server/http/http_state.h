@@ -139,8 +139,8 @@ void body_release(struct exchange *exchange);
 
 /* ---- http_saving.c: gets while the node waits for the disk. ---- */
 
-/* After the save, reads the token of a request that came during it. False if that is refused. */
-bool saving_rejudge(struct exchange *exchange);
+/* After the save, reads the token of a request that came during it. */
+void saving_rejudge(struct exchange *exchange);
 
 /* Whether the head of a new request must wait for the save. If so, it comes again then. */
 bool saving_puts_off_head(struct http *http, struct caller *caller,
