@@ -21,6 +21,7 @@ enum {
     STREAM_BLOCK = 16384,
     /* The library takes so much of a connection's memory for each argument of a query. */
     ARGUMENT_MEMORY = 64,
+    HEADERS_MEMORY = 512, /* What the few headers of a plain client take. */
     FEW_ARGUMENTS = 32,
 };
 
@@ -72,7 +73,7 @@ static void notice(void *connections, struct MHD_Connection *handle, void **conn
 }
 
 /* If the arguments of a query use up its memory, libmicrohttpd 0.9.75 sends no answer at all. So we
- * answer before it reads them. An eighth of the memory is left for the headers. */
+ * answer before it reads them. */
 static void *check_query(void *context, const char *target, struct MHD_Connection *handle)
 {
     static const char answer[] =
@@ -87,7 +88,7 @@ static void *check_query(void *context, const char *target, struct MHD_Connectio
     for (const char *at = target; at && (at = strchr(at, '&')) != NULL; at++)
         count++;
     if (count < FEW_ARGUMENTS ||
-        strlen(target) + count * ARGUMENT_MEMORY <= connections->memory / 8 * 7)
+        strlen(target) + count * ARGUMENT_MEMORY + HEADERS_MEMORY <= connections->memory)
         return NULL;
     connection =
         MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
