@@ -179,11 +179,11 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
 {
     uint32_t timeout_ms = options->timeout_ms;
     bool is_long = value != NULL && strlen(value) > CLIENT_ARGUMENT_MAX;
+    enum exit_code code = await_start(line->directory, &timeout_ms);
     struct ask question = {.method = "GET",
                            .path = "/v1/wait",
                            .plain = !line->json,
                            .patience_ms = timeout_ms + GRACE_MS};
-    enum exit_code code = await_start(line->directory, &timeout_ms);
     char text[16];
 
     snprintf(text, sizeof(text), "%" PRIu32, timeout_ms);
