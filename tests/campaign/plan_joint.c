@@ -78,7 +78,7 @@ static void draw_ttl(struct drawing *drawing)
 
 static void draw_received_by(struct drawing *drawing)
 {
-    /* To draw a number here would change the plan of every recorded seed. */
+    /* To draw a number here would change the plan of every seed. */
     drawing->plan->condition_percent =
         (const unsigned[]){0, 0, 20, 40, 60, 0, 40}[drawing->plan->options.seed % 7];
     drawing->plan->received_percent = (unsigned)between(drawing, 5, 40);

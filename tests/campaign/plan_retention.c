@@ -45,7 +45,7 @@ static struct gossip_retention draw_rules(struct splitmix *lots)
     if (one_in(lots, 16))
         retention.keep_from = splitmix_between(lots, 1, 100);
     /* With such small slices, a few replaced puts are enough for a compaction. The lots are a copy,
-     * so that a recorded seed keeps the rest of its plan. */
+     * so that a seed keeps the rest of its plan. */
     if (one_in(&copy, 2)) {
         retention.flags = GOSSIP_PRUNE_STEADILY;
         retention.values_max = 2;

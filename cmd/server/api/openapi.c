@@ -58,8 +58,8 @@ static const struct {
              "address:string|null,state:string,level:string,why:string,lacks:integer|null,"
              "behind_ms:integer|null,heard_ms:integer|null,shown_as:string}],"
              "authors:[{name:string,id:string,key:string}],"
-             "clock:[integer],next:integer,sample:boolean,events:[{author:integer,seq:integer,time_"
-             "ms:integer,"
+             "clock:[integer],next:integer,sample:boolean,"
+             "events:[{author:integer,seq:integer,time_ms:integer,"
              "arrived_ms?:integer,clock:[integer],puts?:string,text:string}]}"},
     {"Proof", "{proof:string,dot:string,key:string,epoch:string,author_id:string,seq:integer,"
               "cut:integer,a:string,b:string,held:string|null,contested:integer}"},
