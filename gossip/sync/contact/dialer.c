@@ -266,8 +266,12 @@ void dialer_note_foreign(struct gossip_node *node, const struct gossip_address *
 
 /* ---- Seeking lost members. ---- */
 
+/* A member of which we have only had reports is left to those that heard it. They also know of its
+ * goodbye, and in a star no other node could reach it. */
 static bool is_lost(const struct gossip_node *node, const struct peer *peer)
 {
+    if (!peer->presence.heard && peer->reported.heard_ms != 0)
+        return false;
     return !presence_is_heard(node, peer) && !presence_has_stopped(node, peer) &&
            peer->end == NULL && !peer->has_left && !absence_is_over_limit(node, peer);
 }
