@@ -283,11 +283,13 @@ struct sharing {
     bool is_steady;                 /* The rate has stopped growing. */
     uint8_t author[GOSSIP_ID_SIZE]; /* Of its last part, */
     uint64_t last;                  /* and that author's last event that we know of. */
-    struct peer *leader;            /* We have left the transfer to this peer; or NULL. */
-    uint64_t left_ms;               /* When we did. */
-    uint64_t slack_ms;              /* How far we may fall behind our own fetch. */
-    uint64_t due_ms;                /* When that will have happened, unless more comes. */
-    uint64_t poll_ms;               /* When to ask the leader what it has. */
+    uint8_t others[GOSSIP_WANTS_MAX][GOSSIP_ID_SIZE]; /* All authors of the transfer. */
+    size_t other_count;
+    struct peer *leader; /* We have left the transfer to this peer; or NULL. */
+    uint64_t left_ms;    /* When we did. */
+    uint64_t slack_ms;   /* How far we may fall behind our own fetch. */
+    uint64_t due_ms;     /* When that will have happened, unless more comes. */
+    uint64_t poll_ms;    /* When to ask the leader what it has. */
 };
 
 /* sync/send/slots.h */

@@ -11,6 +11,7 @@ enum {
     SLACK_LEAST_MS = 1300, /* With the three round trips of a new pull. */
     SLACK_PART = 8,
     LEAD_MS = 60000,
+    LAN_RATE = 4000000, /* Bytes a second. A peer that sends more is not worth a race. */
     POLL_MS = 400,      /* A leader before 0.8.0 does not show its runs unasked. */
     SHOW_PAUSE_MS = 20, /* For each peer that is shown a run. */
 };
@@ -37,14 +38,46 @@ bool sharing_leaves(struct gossip_node *node, const struct peer *peer,
     if (sharing->leader == NULL || peer == sharing->leader || peer->least_ms < 2 * RTT_LAN_MS ||
         !may_share(node, author))
         return false;
-    if (memcmp(author, sharing->author, GOSSIP_ID_SIZE) != 0)
-        return last > authors_tail(&node->authors, author) + FEW_PARTS;
-    sharing->last = most(sharing->last, last);
-    return true;
+    if (memcmp(author, sharing->author, GOSSIP_ID_SIZE) == 0) {
+        sharing->last = most(sharing->last, last);
+        return true;
+    }
+    for (size_t i = 0; i < sharing->other_count; i++) {
+        if (memcmp(author, sharing->others[i], GOSSIP_ID_SIZE) == 0)
+            return last > authors_tail(&node->authors, author) + FEW_PARTS;
+    }
+    return false;
+}
+
+/* Whether peer sends us a long answer over the LAN, so slowly that our own line may be faster. */
+static bool is_slow_beside(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->pull.open && peer->promise.race.rate != 0 && peer->promise.race.rate < LAN_RATE &&
+           peer->least_ms < RTT_LAN_MS && node->pace.has_sites;
+}
+
+/* Whether we take a transfer from such a peer, and have not lately measured our own fetch. */
+static bool lacks_own_rate(const struct gossip_node *node)
+{
+    bool is_slow = false;
+
+    if (node->sharing.source != NULL && node->now_ms - node->sharing.lap_ms < LEAD_MS)
+        return false;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer->pull.open && peer_is_elsewhere(peer))
+            return false;
+        is_slow = is_slow || is_slow_beside(node, peer);
+    }
+    return is_slow;
 }
 
 bool sharing_may_race(const struct gossip_node *node, const struct peer *peer)
 {
+    if (peer_is_elsewhere(peer))
+        return node->pace.has_sites &&
+               (peer->pull.open ? peer == node->sharing.source : lacks_own_rate(node));
     if (!presence_is_beside(node, peer) || node->sharing.source == NULL ||
         !node->sharing.source->pull.open)
         return false;
@@ -106,11 +139,26 @@ static void follow(struct gossip_node *node, struct peer *peer, const struct wir
 
     if (rest == 0 || slack_ms <= 3 * sharing->source->near_ms)
         return;
+    sharing->other_count = sharing->source->pull.want_count;
+    for (size_t i = 0; i < sharing->other_count; i++)
+        memcpy(sharing->others[i], sharing->source->pull.wants[i].author, GOSSIP_ID_SIZE);
     sharing->leader = peer;
     sharing->left_ms = node->now_ms;
     sharing->slack_ms = slack_ms - 3 * sharing->source->near_ms;
     sharing->due_ms = node->now_ms + sharing->slack_ms;
     sharing->poll_ms = node->now_ms + POLL_MS;
+}
+
+/* Asks the peers elsewhere that have offered the transfer. The first to answer is measured. */
+static void ask_elsewhere(struct gossip_node *node)
+{
+    node->sharing.poll_ms = node->now_ms + LEAD_MS;
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer_is_elsewhere(peer) && peer->promise.passed_over)
+            peer_want_exchange(&node->peers, peer);
+    }
 }
 
 void sharing_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run,
@@ -134,6 +182,9 @@ void sharing_note_part(struct gossip_node *node, struct peer *peer, const struct
                memcmp(run->author, sharing->author, GOSSIP_ID_SIZE) == 0 &&
                may_share(node, run->author)) {
         follow(node, peer, run);
+    } else if (is_slow_beside(node, peer) && node->now_ms >= sharing->poll_ms &&
+               lacks_own_rate(node)) {
+        ask_elsewhere(node);
     }
 }
 

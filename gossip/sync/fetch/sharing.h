@@ -18,7 +18,9 @@
  *   2. Each further run earns the time that our own fetch would have taken for it. When we have
  *      fallen behind by a second, or by an eighth of the transfer, we fetch for ourselves again.
  *   3. A leader that has failed does not lead again for a minute. None leads for longer at a time.
- *   4. Own events, the branches of a fork, and a few events of any author are never left to it.
+ *   4. Only the authors that we were fetching are left to it, and never our own events, the
+ *      branches of a fork, or a few events.
+ *   5. If a transfer begins at a slow peer beside us, one peer elsewhere races it, once a minute.
  */
 #ifndef GOSSIP_SHARING_H
 #define GOSSIP_SHARING_H
@@ -29,7 +31,7 @@
 bool sharing_leaves(struct gossip_node *node, const struct peer *peer,
                     const uint8_t author[GOSSIP_ID_SIZE], uint64_t last);
 
-/* Whether peer may be asked for what a peer at another site is already sending. */
+/* Whether peer may be asked for what is already coming by the other way: the LAN or the line. */
 bool sharing_may_race(const struct gossip_node *node, const struct peer *peer);
 
 /* Whether peer has lately failed as a leader. It then keeps nobody else from being asked. */
