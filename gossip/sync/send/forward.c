@@ -255,9 +255,28 @@ void forward_note_events(struct gossip_node *node, uint32_t author, uint64_t byt
                                   COPY_PATIENCE * bytes * 1000 / uplink_rate(node);
 }
 
+/* Notes that peer is not given the event first. Returns since how long. */
+static uint64_t note_withheld(const struct gossip_node *node, struct peer *peer, uint64_t first)
+{
+    if (first != peer->forward.withheld) {
+        peer->forward.withheld = first;
+        peer->forward.withheld_ms = node->now_ms;
+    }
+    return node->now_ms - peer->forward.withheld_ms;
+}
+
+/* How long our line takes for a run of an author. */
+static uint64_t run_ms(const struct gossip_node *node, uint32_t author)
+{
+    return least(GOSSIP_SEAL_EVERY * node->authors.items[author]->usual_size, GOSSIP_SEAL_BYTES) *
+           1000 / most(uplink_rate(node), 1);
+}
+
 /* A writer beside us is still sending its one copy, probably over our line. If our line is no
- * better than its own, and some peer has a wider one, more copies would only delay that one. */
-static bool leaves_to_writer(struct gossip_node *node, const struct peer *peer, uint32_t author)
+ * better than its own, and some peer has a wider one, more copies would only delay that one. But
+ * the writer has failed if peer has got no further while the line could have carried a run. */
+static bool leaves_to_writer(struct gossip_node *node, struct peer *peer, uint32_t author,
+                             uint64_t first)
 {
     struct peer *writer = writer_beside(node, author);
 
@@ -267,6 +286,11 @@ static bool leaves_to_writer(struct gossip_node *node, const struct peer *peer, 
             2 * least(uplink_rate(node), writer->fitness.rate == 0 ? UNLIMITED_RATE : RATE_WIDE) ||
         forwarder_is_asked(node, writer, author) || candidates_find_forwarder(node) == NULL)
         return false;
+    if (note_withheld(node, peer, first) >
+        COPY_PATIENCE * run_ms(node, author) + GOSSIP_PROMISE_MS) {
+        writer->forward.sent_ms = 0;
+        return false;
+    }
     if (writer->exchange == EXCHANGE_NONE)
         peer_want_exchange(&node->peers, writer);
     return writer->presence.missed == 0;
@@ -275,20 +299,13 @@ static bool leaves_to_writer(struct gossip_node *node, const struct peer *peer, 
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author, uint64_t first)
 {
     const struct forwarding *forwarding = &node->forwarding;
-    struct forward_peer *forward = &peer->forward;
 
-    if (leaves_to_writer(node, peer, author))
+    if (leaves_to_writer(node, peer, author, first))
         return true;
     if (author != forwarding->author || forwarding->state != FORWARDING_WATCHED ||
         !uplink_is_dear(node) || forwarding->is_released || !candidates_is_covered(node, peer))
         return false;
-    if (first > forwarding->confirmed)
-        return true;
-    if (first != forward->withheld) {
-        forward->withheld = first;
-        forward->withheld_ms = node->now_ms;
-    }
-    return node->now_ms - forward->withheld_ms < WITHHELD_MS;
+    return first > forwarding->confirmed || note_withheld(node, peer, first) < WITHHELD_MS;
 }
 
 uint64_t forward_take_failed(struct gossip_node *node)
