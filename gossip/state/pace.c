@@ -182,6 +182,11 @@ void pace_note_asked(struct gossip_node *node)
     node->pace.alone_ms -= least(node->pace.alone_ms, node_periods(node, ALONE_PERIODS / 2));
 }
 
+void pace_rouse(struct gossip_node *node)
+{
+    node->pace.is_roused = true;
+}
+
 bool pace_take_rousing(struct gossip_node *node)
 {
     bool is_roused = node->pace.is_roused;

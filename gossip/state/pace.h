@@ -42,8 +42,9 @@ void pace_note_review(struct gossip_node *node, bool has_more);
 /* Somebody has looked at what peers have, and needs to know until the next look is overdue. */
 void pace_note_observer(struct gossip_node *node);
 
-/* Returns true once after a look or a need has begun a review. The deadline of the last step is
- * then too late. */
+/* A look or a need has planned something between two steps; and whether that has happened since
+ * the last call. The deadline of the last step is then too late. */
+void pace_rouse(struct gossip_node *node);
 bool pace_take_rousing(struct gossip_node *node);
 
 /* How many exchanges a review begins in this period. */

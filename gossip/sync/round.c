@@ -195,7 +195,10 @@ static struct peer *find_unreviewed(const struct gossip_node *node, bool *ret_ha
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (!is_unreviewed(node, peer))
+        /* Only an observer needs an exchange where a receipt has told all. */
+        if (!is_unreviewed(node, peer) ||
+            (node->now_ms >= node->pace.observed_ms &&
+             gossip_vclock_covers(&peer->holdings.clock, &node->have)))
             continue;
         *ret_has_any = true;
         if (!is_candidate(node, peer))

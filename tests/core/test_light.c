@@ -160,6 +160,25 @@ GUARD(need_to_know_ends_unless_the_program_has_asked)
     }
 }
 
+/* The write is another node's, and the program has asked long ago. */
+GUARD(look_at_a_member_makes_a_program_that_has_asked_ask_again)
+{
+    for (int has_asked = 0; is_case(has_asked, 2); has_asked++) {
+        struct gossip_member member = {.size = sizeof(member)};
+
+        halt_far();
+        pass(n1, NEEDED_MS);
+        n1->lasting.start.follows_own = has_asked;
+        n1->receipts.due_ms = 0;
+        OK(gossip_member_get(world_gossip(halted_world, 0), 0, &member));
+        assert_int_equal(n1->receipts.due_ms != 0, has_asked);
+        assert_int_equal(pace_needs_to_know(n1), has_asked);
+        n1->receipts.due_ms = 0;
+        OK(gossip_member_get(world_gossip(halted_world, 0), 0, &member));
+        assert_int_equal(n1->receipts.due_ms, 0);
+    }
+}
+
 /* A server of 0.7.0 would end its answer. */
 GUARD(side_pull_brings_a_lost_push_and_ends_no_answer)
 {
@@ -196,7 +215,10 @@ GUARD(only_long_transfers_of_others_are_left_to_a_leader)
     halt_far();
     source = peer_of(n2, n1);
     other = n2->authors.items[authors_find(&n2->authors, n1->authors.items[n1->self]->stored.id)];
-    n2->sharing = (struct sharing){.leader = peer_of(n2, n3)};
+    n2->sharing = (struct sharing){.leader = peer_of(n2, n3), .other_count = 2};
+    assert_false(sharing_leaves(n2, source, other->stored.id, 1000));
+    memcpy(n2->sharing.others[0], other->stored.id, GOSSIP_ID_SIZE);
+    memcpy(n2->sharing.others[1], n2->authors.items[n2->self]->stored.id, GOSSIP_ID_SIZE);
     assert_true(sharing_leaves(n2, source, other->stored.id, 1000));
     assert_false(sharing_leaves(n2, source, other->stored.id, other->tail.seq + 1));
     assert_false(sharing_leaves(n2, source, n2->authors.items[n2->self]->stored.id, 1000));
@@ -228,6 +250,7 @@ int main(void)
         GUARD_TEST(path_through_a_firewall_is_used_before_it_closes),
         GUARD_TEST(only_long_transfers_of_others_are_left_to_a_leader),
         GUARD_TEST(side_pull_brings_a_lost_push_and_ends_no_answer),
+        GUARD_TEST(look_at_a_member_makes_a_program_that_has_asked_ask_again),
         GUARD_TEST(need_to_know_ends_unless_the_program_has_asked),
         GUARD_TEST(push_is_light_only_to_far_peers_that_know_it),
         GUARD_TEST(ack_stops_the_repeats_and_is_no_receipt),

@@ -69,6 +69,8 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.is_indirect = presence_is_indirect(node, peer);
         member.is_reported = peer->holdings.is_reported;
         member.lacks_revocation = revocations_lacks(node, peer);
+        if (node->lasting.start.follows_own)
+            receipts_note_poll(gossip->node);
     }
     member.expiry_ms = rights_expiry_ms(certificate->rights);
     member.issuer = certificate->has_issuer ? certificate->issuer : NULL;
@@ -153,7 +155,7 @@ static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bo
     int count = host_count_receipts(gossip, dot, is_direct);
 
     if (count >= 0 && gossip->node->lasting.start.wants_receipts)
-        pace_note_wait(gossip->node, NEEDED_MS);
+        receipts_note_poll(gossip->node);
     return count;
 }
 

@@ -10,6 +10,7 @@
 #include "gossip/library/host.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/members/lacks.h"
+#include "gossip/members/presence.h"
 #include "gossip/membership.h"
 #include "gossip/retention.h"
 #include "gossip/state/outbox.h"
@@ -140,6 +141,12 @@ static int prune(struct gossip *gossip, struct gossip_retention *retention,
                      : room_prune(gossip, retention, may_compact ? PRUNE_COMPACTING : 0, pruned);
 }
 
+static bool waits_for_unheard(const struct gossip_node *node, const struct gossip_pruned *pruned)
+{
+    return pruned->kept == GOSSIP_KEPT_MEMBER && pruned->member < node->peers.count &&
+           !presence_is_heard(node, node->peers.items[pruned->member]);
+}
+
 /* Pruning needs to know what peers have while it is held back, or will soon go on. What they had a
  * day ago is known anyway. A program without GOSSIP_PRUNE_STEADILY may make its next call at any
  * time, and only one. */
@@ -156,9 +163,9 @@ static void plan_asking(struct gossip *gossip, const struct gossip_retention *re
         host_ask_members(gossip);
     if (is_recent && (retention->flags & GOSSIP_PRUNE_STEADILY) == 0)
         pace_need_to_know(gossip->node, UINT64_MAX);
-    if (is_held)
+    if (is_held && !waits_for_unheard(gossip->node, pruned))
         pace_note_wait(gossip->node, NEEDED_MS);
-    else if (is_recent && is_soon)
+    else if (is_held || (is_recent && is_soon))
         pace_need_to_know(gossip->node, NEEDED_MS);
 }
 

@@ -252,14 +252,17 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
     return verdict;
 }
 
-/* Many nodes are asked about a lost peer. Only its watcher (round.c) tells the peer of that. */
-static bool should_tell_sought(const struct gossip_node *node, const struct peer *peer)
+/* Many nodes are asked about a lost peer. Only its watcher (round.c) tells the peer of that, and
+ * a node whose own id begins the question. */
+static bool should_tell_sought(const struct gossip_node *node, const struct peer *peer,
+                               const struct wire_bytes *ask)
 {
-    return peer->number == node->turns.watched && peer_can(peer, CAN_REOPEN_PATHS) &&
-           peer->presence.missed == 0;
+    return (peer->number == node->turns.watched ||
+            memcmp(ask->data, node->identity->node, GOSSIP_ID_SIZE) == 0) &&
+           peer_can(peer, CAN_REOPEN_PATHS) && peer->presence.missed == 0;
 }
 
-/* Tells the peer that we watch (round.c) that asker cannot reach it. A NAT may have closed the path
+/* Tells a peer that asker cannot reach it. A NAT may have closed the path
  * between them, and only the node behind the NAT can open it again. */
 static int tell_sought(struct gossip_node *node, const struct peer *sought,
                        const struct peer *asker)
@@ -280,7 +283,6 @@ static int tell_sought(struct gossip_node *node, const struct peer *sought,
 static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire_bytes *ask)
 {
     uint8_t entries[2][(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
-    const struct peer *sought = NULL;
     size_t sizes[2] = {0};
     int error;
 
@@ -290,8 +292,9 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
         const struct target *target = other == NULL ? NULL : target_of(node, number);
 
-        if (is_heard && should_tell_sought(node, other))
-            sought = other;
+        if (is_heard && should_tell_sought(node, other, ask) &&
+            (error = tell_sought(node, other, node->peers.items[peer])) < 0)
+            return error;
         if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE)
             continue;
         if (is_heard) {
@@ -303,8 +306,6 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         }
     }
     error = send_entries(node, peer, MESSAGE_ADDRESSES, entries[true], sizes[true]);
-    if (error >= 0 && sought != NULL)
-        error = tell_sought(node, sought, node->peers.items[peer]);
     return error < 0 ? error
                      : send_entries(node, peer, MESSAGE_HEARSAY, entries[false], sizes[false]);
 }
@@ -360,6 +361,31 @@ static bool is_missing(const struct gossip_node *node, const struct peer *peer)
 {
     return holdings_is_present(node, peer) &&
            (peer->state == GOSSIP_PEER_SILENT || target_of(node, peer->number) == NULL);
+}
+
+int addresses_open_paths(struct gossip_node *node)
+{
+    uint8_t message[GOSSIP_PLAIN_MAX];
+    uint8_t ids[32 * GOSSIP_ID_SIZE];
+    struct wire_addresses addresses = {.ask = {ids, GOSSIP_ID_SIZE}};
+    const struct peer *gateway = presence_gateway(node);
+
+    if (gateway == NULL)
+        return GOSSIP_OK;
+    memcpy(ids, gateway->certificate.node, GOSSIP_ID_SIZE);
+    for (size_t i = 0; i < node->peers.met_count && addresses.ask.size < sizeof(ids); i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
+
+        if (peer_is_there(peer) && peer->holdings.asking.unanswered > 0 &&
+            presence_may_be_closed(node, peer) && peer != gateway) {
+            memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
+            addresses.ask.size += GOSSIP_ID_SIZE;
+        }
+    }
+    if (addresses.ask.size == GOSSIP_ID_SIZE)
+        return GOSSIP_OK;
+    return node_send(node, gateway->number, MESSAGE_ADDRESSES, message,
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
 }
 
 int addresses_ask(struct gossip_node *node)

@@ -22,6 +22,10 @@ int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_a
  * node may have moved, and other nodes may hear it. */
 int addresses_ask(struct gossip_node *node);
 
+/* Our requests for receipts may have ended at the NATs of some peers. Asks the gateway to tell
+ * them, so that they open their paths to us. NOMEM. */
+int addresses_open_paths(struct gossip_node *node);
+
 /* Handles addresses of nodes, or a peer's question for them. */
 enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
                                       struct reader message, int *ret_error);

@@ -13,7 +13,12 @@
  * need to know (state/pace.h). */
 void receipts_need(struct gossip_node *node);
 
-/* The same, and asks all peers that lack something: in the next step, and a few times more. */
+/* The program looks at what the members have. Between far nodes, they are asked if it has not done
+ * so since the last event. */
+void receipts_note_poll(struct gossip_node *node);
+
+/* The same as receipts_need(), and asks all peers that lack something: in the next step, and a few
+ * times more. */
 void receipts_want(struct gossip_node *node);
 
 /* Like receipts_want(), for a writer that waits for confirmation. Its events are pushed with this
