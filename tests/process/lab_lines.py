@@ -26,9 +26,10 @@ class Fixture(labs.LabTest):
         samples = self.records("samples.jsonl", "traffic")
         return samples[-1][field] - [each for each in samples if each["time_ms"] <= 1000 * from_s][-1][field]
 
-    def arrival_s(self, script, node):
+    def arrival_s(self, script, node, author=""):
         self.play(script)
-        return max(each["time_ms"] for each in self.records("events.jsonl", "delivered") if each["node"] == node) / 1000
+        return max(each["time_ms"] for each in self.records("events.jsonl", "delivered")
+                   if each["node"] == node and each["event"].startswith(author)) / 1000
 
 
 class SeekingTest(Fixture):
@@ -60,6 +61,11 @@ class SeekingTest(Fixture):
     def test_a_join_that_has_never_answered_is_sought(self):
         self.play("nodes 3\npartition n1 | n2 | n3\nat 20s publish *\nat 80s heal\nexpect converged within 4s")
 
+    def test_the_shops_of_a_star_do_not_seek_one_that_has_said_goodbye_to_the_hub(self):
+        running, stopped = (self.sent(f"nodes 8\nlink latency 20ms\ntopology tree 7\nat 60s publish *\nat 300s {step} n2\nwait 300s", 400)
+                            for step in ("publish", "stop"))
+        self.assertLess(stopped, 1.3 * running)
+
     def test_members_that_a_peer_hears_are_not_sought(self):
         self.assertLess(self.sent("nodes 3\nat 20s cut n2 <-> n3\nwait 400s", 220), 130)
 
@@ -78,6 +84,17 @@ class OptionsTest(Fixture):
                 with self.subTest(layout=layout, end=end):
                     self.play(f"nodes 6\nkeep 20m\nlink latency 40ms\n{layout}\nat 10m every 10s until 15m publish n2\n"
                               f"at 915s {end} n5\nat 35m expect pruned n1 n2 n3 >= 31 within 1m")
+
+    def test_one_prune_learns_what_peers_behind_nats_have(self):
+        for layout in "", "topology tree 5", "nat n2..n6 2m", "nat n2..n6 30s":
+            with self.subTest(layout=layout):
+                self.play(f"nodes 6\nkeep 7d\n{SITES}{layout}\nat 10m every 10s until 15m publish n2\n"
+                          "at 905s prune n3\nexpect pruned n3 >= 31")
+
+    def test_a_shop_that_is_off_does_not_make_pruning_dearer(self):
+        running, stopped = (self.sent(f"nodes 11\nkeep 1m\naccess n2..n11 lte\nat 5m load 6/m of 200B for 20m\nat 6m {step} n11\nwait 19m", 900, "bytes")
+                            for step in ("publish", "stop"))
+        self.assertLess(stopped, 1.1 * running)
 
     def test_with_a_long_keep_the_nodes_still_learn_what_a_shop_had(self):
         """It shows that when it stops, and the others ask now and then."""
@@ -137,6 +154,27 @@ class SharedLineTest(Fixture):
             for fault in faults:
                 with self.subTest(size=size, fault=fault):
                     self.assertLess(took_s("", fault), alone + max(2, alone / 5))
+
+    def test_a_leader_does_not_hold_up_another_author(self):
+        """n3 leaves the download from n1 to n2, which hardly gets the later events of n4."""
+        self.assertLess(self.arrival_s(
+            "nodes 4\nlink n1 <-> n2 latency 20ms bandwidth 2200kbit/s\nlink n1 <-> n3 latency 20ms bandwidth 2Mbit/s\n"
+            "link n4 <-> n3 latency 20ms bandwidth 8Mbit/s\nlink n4 <-> n1 n2 latency 20ms bandwidth 100kbit/s\nat 90s publish *\n"
+            "at 240s publish n1 1500 of 8000B\nat 250s publish n4 50 of 8000B\nexpect converged n1 n3 within 5m", "n3", "n4:"), 253)
+
+    def test_throttled_neighbours_that_have_all_do_not_delay_a_return(self):
+        for count, rate, events in (1, "700kB/s", 2000), (4, "30kB/s", 600):
+            def took_s(lan, near=f"n3..n{count + 2}", count=count, rate=rate, events=events):
+                return self.arrival_s(f"nodes {count + 2}\nconfig {near} rate-max = {rate}\nlink n1 <-> n2 latency 20ms bandwidth 8Mbit/s\n"
+                                      f"link n1 <-> {near} latency 20ms bandwidth 9Mbit/s\n{lan and lan + near}\nat 90s publish *\nat 150s stop n2\n"
+                                      f"at 160s publish n1 {events} of 8000B\nat 240s start n2\nexpect converged n1 n2 within 5m", "n2") - 240
+            alone = took_s("cut n2 <-> ")
+            self.assertLess(took_s(""), alone + max(2, alone / 5), rate)
+
+    def test_tills_serve_the_office_if_their_writer_gets_nothing_through(self):
+        """They would leave it to the writer for three times what one copy takes."""
+        self.play(f"nodes 5\naccess n4 n5 {self.LINE} shared\nat 90s publish *\nat 150s publish n4 100 of 8000B\n"
+                  "at 240s publish n5 800 of 8000B\nat 241s link n5 -> n1..n3 bandwidth 50kbit/s\nexpect events n1 905 within 100s")
 
 
 if __name__ == "__main__":
