@@ -119,6 +119,12 @@ class ChangeTest(Fixture):
                   "at 240s publish n1 100 of 60000B\nat 241s publish n3\nwait 1s")
         self.assertIn(("n2", "n3:2"), [(each["node"], each["event"]) for each in self.records("events.jsonl", "delivered")])
 
+    def test_steady_events_do_not_overtake_each_other(self):
+        """Each site gathers one or two of them at a time. 0.7.0 sends 12.8 MB."""
+        sent = self.sent("nodes 6\naccess n1 down 50Mbit/s up 10Mbit/s latency 10ms\naccess n2..n6 down 2Mbit/s up 256kbit/s latency 20ms\n"
+                         "at 90s publish *\nat 240s load 41/s of 1000B on n2..n6 for 40s\nwait 40s\nexpect converged within 1m", 1, "bytes")
+        self.assertLess(sent, 13.1e6)
+
 
 class SharedLineTest(Fixture):
     LINE = "down 8Mbit/s up 1Mbit/s latency 20ms"

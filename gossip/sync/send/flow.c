@@ -676,12 +676,12 @@ bool flow_admit_overtaking(struct gossip_node *node, struct peer *peer, const st
 
     if (flow == NULL || bytes == 0)
         return false;
-    if (bytes > SMALL_BYTES) {
+    /* A few gathered events are no transfer. To overtake them would only add to a busy line. */
+    if (bytes > FEW_PARTS * GOSSIP_PLAIN_MAX) {
         flow->large_author = author->stored.number;
         flow->large_ms = node->now_ms + 3 * peer_patience(peer);
-        return false;
     }
-    if (!peer_is_far(peer) || !peer_can(peer, CAN_TAKE_LIGHT_PUSHES) ||
+    if (bytes > SMALL_BYTES || !peer_is_far(peer) || !peer_can(peer, CAN_TAKE_LIGHT_PUSHES) ||
         flow->light >= LIGHT_MAX / 2)
         return false;
     for (size_t i = 0; i < flow->rest_count; i++) {
