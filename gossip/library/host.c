@@ -159,6 +159,13 @@ void host_note_observer(struct gossip *gossip)
     pace_note_observer(gossip->node);
 }
 
+void host_note_wait(struct gossip *gossip)
+{
+    enum { PERIODS = 8 };
+
+    pace_note_wait(gossip->node, node_periods(gossip->node, PERIODS));
+}
+
 void host_hurry_receipts(struct gossip *gossip)
 {
     receipts_hurry(gossip->node);

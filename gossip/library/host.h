@@ -156,6 +156,9 @@ void host_set_onlooker(struct gossip *gossip, struct onlooker onlooker);
 /* As pace_note_observer(). */
 void host_note_observer(struct gossip *gossip);
 
+/* A wait for peers to be in step goes on, so for a few periods a light push causes exchanges. */
+void host_note_wait(struct gossip *gossip);
+
 /* Asks members for their receipts without the usual pause. */
 void host_hurry_receipts(struct gossip *gossip);
 

@@ -129,6 +129,34 @@ static bool looks_caught_up(void)
     return is;
 }
 
+/* The event comes as a light push just after the first exchanges, and wakes nobody. */
+static void far_nodes_are_soon_in_step_for_a_wait(struct story *story)
+{
+    struct api_response wait;
+    unsigned seconds = 0;
+
+    open_api(story, 5, 1);
+    virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 40});
+    resume_all(world);
+    world_run(world, 30 * STORY_MINUTE_MS);
+    wait = ask_as(API_OPERATOR, "GET /v1/wait?for=in-step");
+    pause_all(world);
+    resume_all(world);
+    world_run(world, 500);
+    assert_true(world_publish(world, 1, "x", 1));
+    world_run(world, 500);
+    for (; !is_met(&wait); seconds++) {
+        assert_in_range(seconds, 0, 4);
+        pause_all(world);
+        resume_all(world);
+        world_run(world, STORY_SECOND_MS);
+    }
+    assert_true(seconds > 0);
+    api_response_clear(&wait);
+    close_api(story);
+}
+GUARD(far_nodes_are_soon_in_step_for_a_wait, WORLD_MEMORY)
+
 static void waiting_ends_only_with_fresh_word(struct story *story)
 {
     static const char *const lines[] = {"GET /v1/wait?for=caught-up", "GET /v1/wait?for=in-step",
@@ -185,6 +213,7 @@ int main(void)
         STORY_TEST(unconfirmed_write_is_no_success),
         STORY_TEST(neighbour_cannot_confirm_a_leave),
         STORY_TEST(node_that_has_met_nobody_is_not_the_last),
+        STORY_TEST(far_nodes_are_soon_in_step_for_a_wait),
         STORY_TEST(waiting_ends_only_with_fresh_word),
     };
 

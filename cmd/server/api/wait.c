@@ -136,6 +136,8 @@ static bool is_in_step(const struct subject *subject, const struct api_wait *wai
 {
     struct steps steps = count_steps(subject, wait);
 
+    if (steps.done < steps.alive && wait->condition != &caught_up)
+        host_note_wait(subject->gossip);
     return steps.alive > 0 && steps.done == steps.alive;
 }
 
