@@ -47,6 +47,7 @@ GUARD(only_a_much_faster_peer_may_challenge_a_source)
         tell_rate(n2, NARROW_RATE);
         tell_rate(n3, why == HARDLY_FASTER ? 3 * NARROW_RATE / 2 : 10 * NARROW_RATE);
         source->promise.race.rate = NARROW_RATE;
+        source->least_ms = FAR_MS; /* The exchange by hand has taken no time. */
         memcpy(source->promise.race.author, author_of(n1, n2)->stored.id, GOSSIP_ID_SIZE);
         peer_of(n1, n3)->promise.challenge.barred_ms = why == BARRED ? n1->now_ms + 1 : 0;
         assert_int_equal(is_allowed(n3), why == FASTER);

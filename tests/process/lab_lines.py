@@ -78,6 +78,11 @@ class OptionsTest(Fixture):
                               for head, wait in [("", ""), ("config * keep = 7d", ""), ("", "received-by 1")])
             self.assertLess(max(others), 1.2 * plain, layout)
 
+    def test_a_wait_of_ten_shops_opens_no_paths_that_cost_later(self):
+        plain, waited = (self.sent(f'nodes 11\naccess n2..n11 lte\nat 2m publish * "open" {wait}\nat 5m load 6/m of 200B for 35m\nwait 35m', 1200, "bytes")
+                         for wait in ("", "received-by 1"))
+        self.assertLess(waited, 1.1 * plain)
+
     def test_pruning_is_on_time_after_a_shop_has_closed(self):
         for layout in "", "topology tree 5", "nat n2..n6":
             for end in "stop", "kill":

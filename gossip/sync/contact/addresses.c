@@ -376,7 +376,8 @@ int addresses_open_paths(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count && addresses.ask.size < sizeof(ids); i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
-        if (peer_is_there(peer) && peer->holdings.asking.unanswered > 0 &&
+        /* The last request may still be on its way. */
+        if (peer_is_there(peer) && peer->holdings.asking.unanswered > 1 &&
             presence_may_be_closed(node, peer) && peer != gateway) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
             addresses.ask.size += GOSSIP_ID_SIZE;
@@ -385,7 +386,9 @@ int addresses_open_paths(struct gossip_node *node)
     if (addresses.ask.size == GOSSIP_ID_SIZE)
         return GOSSIP_OK;
     return node_send(node, gateway->number, MESSAGE_ADDRESSES, message,
-                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1)) < 0
+               ? GOSSIP_ERR_NOMEM
+               : 1;
 }
 
 int addresses_ask(struct gossip_node *node)

@@ -23,7 +23,7 @@ int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_a
 int addresses_ask(struct gossip_node *node);
 
 /* Our requests for receipts may have ended at the NATs of some peers. Asks the gateway to tell
- * them, so that they open their paths to us. NOMEM. */
+ * them, so that they open their paths to us. Returns 1 if there are such peers. NOMEM. */
 int addresses_open_paths(struct gossip_node *node);
 
 /* Handles addresses of nodes, or a peer's question for them. */

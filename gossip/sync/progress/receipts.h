@@ -13,8 +13,8 @@
  * need to know (state/pace.h). */
 void receipts_need(struct gossip_node *node);
 
-/* The program looks at what the members have. Between far nodes, they are asked if it has not done
- * so since the last event. */
+/* Somebody looks at what the members have. If the program has called gossip_members_ask(), far
+ * ones are asked at its first look after each event. */
 void receipts_note_poll(struct gossip_node *node);
 
 /* The same as receipts_need(), and asks all peers that lack something: in the next step, and a few
