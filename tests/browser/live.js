@@ -63,6 +63,8 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
   await shows(page, '#clock', '{ada:1 bob:1 cleo:1}');
   await shows(page, '#events', '{ada:1 bob:1}');
   assert.ok(await page.evaluate(() => livePage.diagram.view.isStretched));
+  assert.equal(await page.evaluate(() => sortedClock([...'abcde'].map(name => ({name})), [1, 1, 1, 1, 2], 4, 'e')), '{e:2 a:1 b:1 +2}');
+  assert.ok(await page.evaluate(() => liveMomentsOf({start: 0, end: 1e5, events: Array.from({length: 79}, (_, time) => ({time}))})));
   await kill(cleo);
   command('put', 'bob', 'cart/ann', 'book, pen');
   await shows(page, '#members tr:first-child', /^cleounheard1.*does not answer/);

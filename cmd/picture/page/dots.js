@@ -77,7 +77,8 @@ function drawClocks(pen, view, lanes) {
     const ends = Array(Math.min(3, Math.floor((view.lane - 40) / 13))).fill(-Infinity);
     for (const {x, events} of clustersOf(view, lane, 4)) {
       const text = clockText(view.picture.authors, events.at(-1).clock), width = pen.widthOf(text);
-      const left = Math.min(x + 7, view.right + 7 - width), row = ends.findIndex(end => end < left);
+      // At the right edge a label ends above its event, so that it cannot be taken for an earlier one's.
+      const left = x + width <= view.right ? x + 7 : x + 4 - width, row = ends.findIndex(end => end < left);
       if (row < 0 || left < 0) continue;
       pen.text(text, left, view.y(events[0].node) - 24 - 13 * row, 'soft');
       ends[row] = left + width + 6;

@@ -19,7 +19,7 @@ function stretchedScale(moments) {
 
 // The moments of the live page are those of its events. Null if they are none, or too many.
 function liveMomentsOf({start, end, events}) {
-  if (events.length === 0 || events.length > FEW_MOMENTS / 2 || end <= start) return null;
+  if (events.length === 0 || events.length > MANY_MOMENTS || end <= start) return null;
   return [...new Set([start, end, ...events.map(({time}) => clamp(time, start, end))])].sort((a, b) => a - b);
 }
 

@@ -75,10 +75,11 @@ function showRates(answer) {
   });
 }
 
-// By name, as `gossip clock` prints it.
-function sortedClock(authors, counters, most) {
+// By name, as `gossip clock` prints it. In a clock that is shortened, the author called first leads.
+function sortedClock(authors, counters, most, first) {
   const entries = authors.map(({name}, index) => ({name, counter: counters[index]})).filter(({counter}) => counter > 0)
     .sort((a, b) => a.name < b.name ? -1 : 1);
+  if (entries.length > most) entries.sort((a, b) => (b.name === first) - (a.name === first));
   return clockText(entries, entries.map(({counter}) => counter), most);
 }
 
@@ -91,7 +92,7 @@ function showNode(answer) {
   setText(panel('warnings'), answer.warnings.join('\n'));
   showRates(answer);
   panel('vector').hidden = false;
-  setText(panel('clock'), sortedClock(answer.authors, answer.clock, 10));
+  setText(panel('clock'), sortedClock(answer.authors, answer.clock, 10, answer.node));
   showFormer(answer.members);
   const present = answer.members.filter(member => !isFormer(member));
   fillTable(panel('members'), present.map(({name, shown_as, address, level, lacks, behind_ms, heard_ms, why}) => ({
