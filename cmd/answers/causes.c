@@ -171,8 +171,9 @@ const char *cause_of_callers(const struct subject *subject, struct telling *tell
             &telling->cause,
             "datagrams from %s fail their checks, so they may be damaged or forged on their way",
             address);
-        return "check the relays, tunnels and network cards on that path; this node has taken "
-               "nothing from those datagrams";
+        return "check the relays, tunnels and network cards on that path, and that the sender is "
+               "of "
+               "this cluster; this node has taken nothing from those datagrams";
     }
     text_add(&telling->cause, "nodes of another cluster call: their greetings come from ");
     for (size_t i = 0; i < count; i++) {

@@ -121,7 +121,10 @@ static void refuse_option(struct command_line *line, const char *word)
     else if (strcmp(line->command->name, "get") == 0 &&
              (strstr(word, "-prefix") || strstr(word, "-recurse")))
         command_line_refuse(line, "it reads one key; for all under a prefix, use `gossip view`");
-    else if (meant && (word[1] == '-' || !line->command->takes_text))
+    else if (!meant && strstr(word, "-prefix") && strstr(line->command->usage, "PREFIX"))
+        command_line_refuse(line, "the prefix is its argument, and needs no option");
+    /* A short word may well be a key or a text. */
+    else if (meant && (word[1] == '-' || strlen(word) > 4 || !line->command->takes_text))
         command_line_refuse(line, "the option %.40s is not known; the nearest is --%s", word,
                             meant);
     else if (line->command->takes_text)

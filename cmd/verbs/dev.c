@@ -31,8 +31,9 @@ struct dev_node {
     char directory[PATH_SIZE];
     char log[PATH_SIZE];
     char address[GOSSIP_ADDRESS_TEXT_MAX];
-    pid_t pid;  /* 0: not running. */
-    long shown; /* Bytes of its log that --verbose has read. */
+    pid_t pid;       /* 0: not running. */
+    long shown;      /* Bytes of its log that --verbose has read. */
+    bool has_logged; /* What stands before the first line of the node is from init. */
 };
 
 struct dev {
@@ -277,8 +278,9 @@ static void show_log(struct dev_node *node, unsigned index)
             if (event && strchr(line, 'T'))
                 fprintf(stderr, "%.13s n%u %s", strchr(line, 'T') + 1, index + 1,
                         event + strlen(" level=info "));
-            else
+            else if (node->has_logged || strncmp(line, "time=", strlen("time=")) == 0)
                 fprintf(stderr, "n%u %s", index + 1, line);
+            node->has_logged |= strncmp(line, "time=", strlen("time=")) == 0;
         }
     }
     fclose(file);

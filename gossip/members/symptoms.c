@@ -211,6 +211,14 @@ void symptoms_note_forged(struct gossip_node *node, const struct gossip_address 
     node->forgers[0] = *address;
 }
 
+void symptoms_note_sound(struct gossip_node *node, const struct gossip_address *address)
+{
+    for (size_t i = 0; i < CALLERS_KEPT; i++) {
+        if (node->forgers[i].port != 0 && address_equal(&node->forgers[i], address))
+            node->forgers[i] = (struct gossip_address){0};
+    }
+}
+
 bool symptoms_has_forged(const struct gossip_node *node, const struct gossip_address *address)
 {
     for (size_t i = 0; i < CALLERS_KEPT; i++) {

@@ -63,9 +63,10 @@ const struct gossip_address *symptoms_one_way(const struct gossip_node *node,
 size_t symptoms_foreign_callers(const struct gossip_node *node,
                                 struct gossip_address ret_addresses[CALLERS_KEPT]);
 
-/* A datagram from address has failed its check; and whether it is among the last such addresses. A
- * damaged greeting looks like one of another cluster. */
+/* A datagram from address has failed its check, or was accepted; and whether the last of these two
+ * has failed. A damaged greeting looks like one of another cluster. */
 void symptoms_note_forged(struct gossip_node *node, const struct gossip_address *address);
+void symptoms_note_sound(struct gossip_node *node, const struct gossip_address *address);
 bool symptoms_has_forged(const struct gossip_node *node, const struct gossip_address *address);
 
 #endif

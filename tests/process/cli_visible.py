@@ -74,6 +74,7 @@ class VerboseTest(Fixture):
     def test_dev_shows_the_lines_of_its_nodes(self):
         with subprocess.Popen(["timeout", str(PATIENCE), GOSSIP, "dev", "-v", "2"], stdout=subprocess.DEVNULL,
                               stderr=subprocess.PIPE, text=True, env=environment(TMPDIR=self.root)) as dev:
+            self.assertIn("event=", dev.stderr.readline())
             self.assertTrue(any(" n2 event=exchange node=n1 " in line for line in dev.stderr))
             dev.stderr.close()
             self.assertEqual(dev.wait(), OK, "it ends with its reader")
@@ -107,7 +108,9 @@ class HelpTest(Fixture):
                              ("node --lisen x", "is --listen"), ("node -bind=x", "is --listen"),
                              ("node --log-level debug", "is --verbose"), ("get --data-dir x k", "is --dir"),
                              ("kv get k", "`gossip get`"), ("agent -dev", "`gossip dev`"), ("reload", "lists them"),
-                             ("get k --prefix", "`gossip view`"),
+                             ("get k --prefix", "`gossip view`"), ("restart", "`gossip stop`"), ("keyring", "`gossip key`"),
+                             ("monitor", "`gossip top`"), ("kv list", "`gossip keys`"), ("view --prefix k", "its argument"),
+                             ("delete -recurse k", "is --prefix"),
                              ("frobnicate", "lists them"), ("put k -d", "put `--`"), ("status --json=1", "needs no value"),
                              ("x" * 5000, "there is no verb")]:
             self.check(gossip(*typed.split()), USAGE, err=meant)
@@ -143,27 +146,44 @@ class CauseTest(Fixture):
         wait_until(lambda: b"new" in gossip("get", "--dir", b.directory, "k").out, "the put is back")
         self.assertNotIn("written again", self.do("b", "status"))
 
-    def test_damaged_datagrams_are_not_taken_for_another_cluster(self):
+    def start_through_relay(self):
+        """Returns both nodes, the relay's address, and an event. While that is set, b's datagrams are damaged."""
         relay, is_flipping = socket.socket(socket.AF_INET, socket.SOCK_DGRAM), threading.Event()
         self.addCleanup(relay.close)
         relay.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{relay.getsockname()[1]}"
 
         def carry(first):
             with contextlib.suppress(OSError):
                 second = relay.recvfrom(2000)[1]
                 while True:
                     data, sender = relay.recvfrom(2000)
+                    second = second if sender == first else sender
                     last = data[-1] ^ (sender == second and is_flipping.is_set())
                     relay.sendto(data[:-1] + bytes([last]), first if sender == second else second)
 
         def through_relay(a):
             threading.Thread(target=carry, args=[address_of(a)], daemon=True).start()
-            return f"127.0.0.1:{relay.getsockname()[1]}"
+            return address
 
-        a, _ = self.start_two(join=through_relay)
+        return *self.start_two(join=through_relay), address, is_flipping
+
+    def test_damaged_datagrams_are_not_taken_for_another_cluster(self):
+        a, _, _, is_flipping = self.start_through_relay()
         is_flipping.set()
         self.do("b", "publish", "second")
         self.assertIn("damaged or forged", a.wait_line("kind=other-cluster"))
+
+    def test_damage_that_has_passed_does_not_hide_another_cluster(self):
+        a, b, relay, is_flipping = self.start_through_relay()
+        is_flipping.set()
+        self.do("b", "publish", "second")
+        wait_until(lambda: json.loads(self.do("a", "status", "--json"))["datagrams"]["forged"], "a refuses one")
+        is_flipping.clear()
+        self.do("b", "publish", "third", "--received-by", "1")
+        b.end()
+        self.start(self.init("stranger"), "--join", relay)
+        self.assertIn("nodes of another cluster call", a.wait_line("kind=other-cluster"))
 
     def test_an_older_container_runtime(self):
         if not shutil.which("strace") or is_sanitized() or subprocess.run(["strace", "-o", os.devnull, "true"], check=False).returncode:

@@ -128,7 +128,8 @@ const char *invite_line_read(const char *text, size_t size, struct invite_line *
     unquote(&text, &size);
     typed_begin(&typed, text, size);
     if (!typed_next(&typed, &word, &size) || size < prefix_size || !find_prefix(word, prefix_size))
-        return "this is no invitation, which begins with " PREFIX " or " LIMITED;
+        return "this is no invitation, which begins with " PREFIX " or " LIMITED
+               " (a member's address is for `gossip node --join`)";
     line.is_limited = memcmp(word, LIMITED, prefix_size) == 0;
     if (typed_next(&typed, &rest, &rest_size))
         return "the invitation has more than one line";

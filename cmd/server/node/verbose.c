@@ -123,7 +123,7 @@ static void write_line(const struct verbose *verbose, const struct names *names,
         log_begin(log, MESSAGE_CLOCK_SAVED);
         add_ranges(log, FIELD_RAISED, names, activity);
         if (names && activity == verbose->last_save) {
-            plain_short_clock(names, gossip_clock(verbose->gossip), gossip_self(verbose->gossip),
+            plain_short_clock(names, gossip_clock(verbose->gossip), activity->ranges[0].author,
                               CLOCK_WIDTH, &clock);
             add_text(log, FIELD_CLOCK, &clock);
         }
