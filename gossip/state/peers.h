@@ -309,6 +309,9 @@ struct peer {
     unsigned advertise;               /* So many more exchanges tell it ours. */
     unsigned sought;                  /* Slow rounds that have asked where it is: addresses.c. */
     uint64_t local_until_ms;          /* Until then it counts as on our network: beacons.c. */
+    /* A peer has heard it at its saved address, while reports named this boot: addresses.c. */
+    bool is_confirmed;
+    uint8_t confirmed_boot;
 
     uint64_t boot_count;   /* From its last hello or welcome. */
     struct bucket told;    /* Limits how many addresses we try because this peer named them. */

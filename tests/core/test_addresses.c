@@ -148,6 +148,33 @@ GUARD(new_member_is_sought_until_an_address_is_told)
     }
 }
 
+GUARD(members_whose_saved_addresses_are_confirmed_take_turns)
+{
+    enum { CONFIRMED, NOT_TOLD, HAVE_MOVED, HAVE_RESTARTED, STILL_EAGER, CASES, MEMBERS = 6 };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        halt(2);
+        for (uint8_t i = 1; i <= MEMBERS; i++) {
+            const struct gossip_address saved = {.ip = {0xfd}, .port = i};
+            const uint8_t *member = add_member(n1, i, 0)->node;
+            struct peer *peer = n1->peers.items[peers_find_node(&n1->peers, member)];
+
+            peer->reported.fresh_ms = UINT64_MAX;
+            OK(dialer_add(n1, &saved, peer->number, TARGET_STORED));
+            if (why != NOT_TOLD)
+                name_address(MESSAGE_ADDRESSES, member, saved);
+            if (why == HAVE_MOVED)
+                name_address(MESSAGE_ADDRESSES, member,
+                             (struct gossip_address){.ip = {0xfd, 1}, .port = i});
+            peer->reported.boot = why == HAVE_RESTARTED;
+        }
+        n1->pace.addresses_interval_ms = GOSSIP_HELLO_MAX_MS - (why == STILL_EAGER);
+        OK(addresses_ask(n1));
+        assert_int_equal(last_sent(n1, n2, MESSAGE_ADDRESSES).size / GOSSIP_ID_SIZE,
+                         why == CONFIRMED ? 1 : MEMBERS);
+    }
+}
+
 GUARD(full_table_of_addresses_does_not_stop_the_node)
 {
     struct gossip_address address = {.ip = {0xfd}};
@@ -297,6 +324,7 @@ int main(void)
         GUARD_TEST(naming_an_address_again_brings_it_no_more_hellos),
         GUARD_TEST(hellos_try_the_secret_before_the_oldest),
         GUARD_TEST(new_member_is_sought_until_an_address_is_told),
+        GUARD_TEST(members_whose_saved_addresses_are_confirmed_take_turns),
         GUARD_TEST(full_table_of_addresses_does_not_stop_the_node),
         GUARD_TEST(addresses_of_many_members_fit_a_datagram),
         GUARD_TEST(hearsay_is_not_passed_on),

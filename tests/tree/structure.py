@@ -290,7 +290,7 @@ PEER_OWNERS = {
     "sync/fetch/audit": "audit_ms",
     "sync/fetch/records_first": "records_first",
     "sync/contact/greet": "boot_count greeted has_token token token_ms put_off_ms",
-    "sync/contact/addresses": "advertise advertised sought told",
+    "sync/contact/addresses": "advertise advertised confirmed_boot is_confirmed sought told",
     "sync/contact/authentication": "renewals_known renewals_ms renewals_since_ms",
     "sync/contact/beacons": "local_until_ms",
     "sync/contact/refuse": "has_been_told told_ms",

@@ -155,9 +155,12 @@ static bool may_have_moved(const struct gossip_node *node, const struct peer *pe
 static int try_once(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
 {
     struct target *target = targets_find(&node->peers, address);
+    struct peer *member = node->peers.items[peer];
     int error;
 
-    if (target != NULL && target->kept && target->peer == peer)
+    member->is_confirmed = target != NULL && target->kept && target->peer == peer;
+    member->confirmed_boot = member->reported.boot;
+    if (member->is_confirmed)
         return GOSSIP_OK;
     error = addresses_try(node, peer, address);
     if (error >= 0 && node->pace.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS)
@@ -363,6 +366,29 @@ static bool is_missing(const struct gossip_node *node, const struct peer *peer)
            (peer->state == GOSSIP_PEER_SILENT || target_of(node, peer->number) == NULL);
 }
 
+/* Whether a member has not moved after all, and is only out of our reach. The asked peer probes
+ * each member that a question names, so a question names only one of these. */
+static bool takes_turns(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->is_confirmed && peer->confirmed_boot == peer->reported.boot &&
+           node->pace.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS && may_have_moved(node, peer);
+}
+
+/* The member whose turn it is, or NULL. */
+static const struct peer *draw_turn(struct gossip_node *node)
+{
+    const struct peer *drawn = NULL;
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (takes_turns(node, peer) && random_below(&node->random, ++count) == 0)
+            drawn = peer;
+    }
+    return drawn;
+}
+
 int addresses_open_paths(struct gossip_node *node)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -399,6 +425,7 @@ int addresses_ask(struct gossip_node *node)
     uint32_t asked = NO_PEER;
     uint32_t guesser = NO_PEER;
     const struct peer *gateway = presence_gateway(node);
+    const struct peer *turn = draw_turn(node);
     bool asks_gateway = false;
     uint64_t alive = 0;
     size_t size;
@@ -411,7 +438,7 @@ int addresses_ask(struct gossip_node *node)
             if (!presence_leaves_to_gateway(node, peer) &&
                 random_below(&node->random, ++alive) == 0)
                 asked = i;
-        } else if (addresses.ask.size < sizeof(ids) &&
+        } else if (addresses.ask.size < sizeof(ids) && (peer == turn || !takes_turns(node, peer)) &&
                    (is_missing(node, peer) ? !put_off_asking(node, peer)
                                            : may_have_moved(node, peer))) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
