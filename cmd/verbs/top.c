@@ -371,8 +371,8 @@ const struct command command_top = {
     .options = top_options,
     .text = "Shows the node's health and rates, what each member lacks and why, and the last\n"
             "events. On a terminal it redraws them each second, and waits if the node stops.\n"
-            "Arrow keys scroll the members, and q quits. `gossip node --page` shows the same in\n"
-            "a browser.\n",
+            "Arrow keys scroll the members, and q quits. `gossip node --page` shows that in a\n"
+            "browser, with conflicts and a diagram.\n",
     .json = "one object, once",
     .examples = "  gossip top --dir n1\n"
                 "  gossip top --dir n1 --json | jq '.members[] | select(.level == \"bad\")'\n",

@@ -63,6 +63,13 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
   await shows(page, '#clock', '{ada:1 bob:1 cleo:1}');
   await shows(page, '#events', '{ada:1 bob:1}');
   assert.ok(await page.evaluate(() => livePage.diagram.view.isStretched));
+  assert.deepEqual(await page.evaluate(() => {
+    const {view, picture} = livePage.diagram, drawn = [];
+    const note = (text, x, y, colour) => drawn.push({text, x, colour});
+    const pen = {font() {}, widthOf: text => text.length, text: note, stress: note};
+    drawClocks(pen, view, [[picture.findNamed('bob:1')]]);
+    return drawn.map(({text, x, colour}) => [text, Math.round(x - drawn[0].x), colour]);
+  }), [['{ada:1 bob:1}', 0, 'soft'], ['bob:1', 7, 'ink']]);
   assert.equal(await page.evaluate(() => sortedClock([...'abcde'].map(name => ({name})), [1, 1, 1, 1, 2], 4, 'e')), '{e:2 a:1 b:1 +2}');
   assert.ok(await page.evaluate(() => liveMomentsOf({start: 0, end: 1e5, events: Array.from({length: 79}, (_, time) => ({time}))})));
   await kill(cleo);
@@ -136,6 +143,7 @@ test('concurrent puts of a key are shown as a conflict', async ({open}) => {
   await shows(page, '#events', '(conflicts with bob2:1) put cart = book');
   await shows(page, '#events', '(conflicts with ada2:2) put cart = pen');
   assert.equal(await page.locator('#events tr', {hasText: 'conflicts'}).count(), 2);
+  assert.ok(await page.locator('#events td', {hasText: 'put cart = pen'}).evaluate(cell => cell.scrollWidth <= cell.clientWidth));
 });
 
 test('text stays text', async ({open}) => {

@@ -69,7 +69,8 @@ function drawLabels(pen, view, lanes, colourOf) {
   }
 }
 
-// Each clock stands above its name, in the first row that has room.
+// Each clock stands above its name, in the first row that has room. A long one also reaches over
+// other events, so the entry that names its own event is bold.
 function drawClocks(pen, view, lanes) {
   if (lanes.flat().some(event => event.clock.filter(Boolean).length > CLOCK_LABELS.authors)) return;
   pen.font(11);
@@ -77,10 +78,12 @@ function drawClocks(pen, view, lanes) {
     const ends = Array(Math.min(3, Math.floor((view.lane - 40) / 13))).fill(-Infinity);
     for (const {x, events} of clustersOf(view, lane, 4)) {
       const text = clockText(view.picture.authors, events.at(-1).clock), width = pen.widthOf(text);
-      // At the right edge a label ends above its event, so that it cannot be taken for an earlier one's.
-      const left = x + width <= view.right ? x + 7 : x + 4 - width, row = ends.findIndex(end => end < left);
+      const left = Math.min(x + 7, view.right + 7 - width), row = ends.findIndex(end => end < left);
       if (row < 0 || left < 0) continue;
-      pen.text(text, left, view.y(events[0].node) - 24 - 13 * row, 'soft');
+      const {name, node} = events.at(-1), y = view.y(node) - 24 - 13 * row;
+      const own = ` ${text.slice(1, -1)} `.indexOf(` ${name} `);
+      pen.text(text, left, y, 'soft');
+      if (own >= 0) pen.stress(name, left + pen.widthOf(text.slice(0, own + 1)), y, 'ink');
       ends[row] = left + width + 6;
     }
   }

@@ -115,6 +115,14 @@ class Pen {
     this.#dip(colour);
     this.context.fillText(clean(text), x, y);
   }
+
+  // Makes a part of the last text bold, and keeps its width.
+  stress(part, x, y, colour) {
+    this.#dip(colour);
+    this.context.lineWidth = 0.6;
+    this.context.strokeText(clean(part), x, y);
+    this.context.fillText(clean(part), x, y);
+  }
 }
 
 // Leaves out the points in the middle of a level stretch.
