@@ -115,13 +115,13 @@ static const struct command_option *find_named(const struct command_line *line, 
 static void refuse_option(struct command_line *line, const char *word)
 {
     const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
+    bool is_prefix = strstr(word, "-prefix") || strstr(word, "-recurse");
 
     if (word[1] != '-' && find_exact(line->command, word + 1, strlen(word + 1)))
         command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
-    else if (strcmp(line->command->name, "get") == 0 &&
-             (strstr(word, "-prefix") || strstr(word, "-recurse")))
+    else if (strcmp(line->command->name, "get") == 0 && is_prefix)
         command_line_refuse(line, "it reads one key; for all under a prefix, use `gossip view`");
-    else if (!meant && strstr(word, "-prefix") && strstr(line->command->usage, "PREFIX"))
+    else if (!meant && is_prefix && strstr(line->command->usage, "[PREFIX"))
         command_line_refuse(line, "the prefix is its argument, and needs no option");
     /* A short word may well be a key or a text. */
     else if (meant && (word[1] == '-' || strlen(word) > 4 || !line->command->takes_text))
@@ -224,7 +224,7 @@ bool command_line_read(struct command_line *line, void *fields)
 }
 
 /* Quotes the first form of the usage, in one line. */
-static void refuse_missing_argument(struct command_line *line)
+static void refuse_arguments(struct command_line *line, int maximum)
 {
     char usage[256];
     size_t length = 0;
@@ -238,17 +238,22 @@ static void refuse_missing_argument(struct command_line *line)
         usage[length++] = *at;
     }
     usage[length] = '\0';
-    command_line_refuse(line, "an argument is missing: gossip %s %s", line->command->name, usage);
+    if (line->count <= maximum)
+        command_line_refuse(line, "an argument is missing: gossip %s %s", line->command->name,
+                            usage);
+    else
+        command_line_refuse(
+            line, "too many arguments, from \"%s\" on%s: gossip %s %s", line->arguments[maximum],
+            line->command->takes_text && maximum > 0 ? " (a text with spaces needs quotes)" : "",
+            line->command->name, usage);
 }
 
 bool command_line_check_arguments(struct command_line *line, int minimum, int maximum)
 {
     if (line->ended)
         return false;
-    if (line->count > maximum)
-        command_line_refuse(line, "too many arguments, from \"%s\" on", line->arguments[maximum]);
-    else if (line->count < minimum)
-        refuse_missing_argument(line);
+    if (line->count > maximum || line->count < minimum)
+        refuse_arguments(line, maximum);
     return !line->ended;
 }
 

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "gossip/base/least.h"
 
@@ -151,5 +152,9 @@ const char *nearest_option(const struct command *command, const char *word)
                 return names[i];
         best = nearer(best, names[i], bare);
     }
+    /* People also guess an option by what it takes, as --prefix for --key PREFIX. */
+    for (size_t i = 0; !best && command->options && command->options[i].name; i++)
+        if (command->options[i].value && strcasecmp(command->options[i].value, bare) == 0)
+            best = command->options[i].name;
     return best;
 }

@@ -110,7 +110,9 @@ class HelpTest(Fixture):
                              ("kv get k", "`gossip get`"), ("agent -dev", "`gossip dev`"), ("reload", "lists them"),
                              ("get k --prefix", "`gossip view`"), ("restart", "`gossip stop`"), ("keyring", "`gossip key`"),
                              ("monitor", "`gossip top`"), ("kv list", "`gossip keys`"), ("view --prefix k", "its argument"),
-                             ("delete -recurse k", "is --prefix"),
+                             ("delete -recurse k", "is --prefix"), ("watch --prefix k", "is --key"), ("log --prefix k", "is --key"),
+                             ("undo --prefix k", "is --key"), ("invite --prefix k", "is --writes"), ("keys -recurse k", "its argument"),
+                             ("watch k/", "[--key PREFIX]"), ("publish deploy v1", "quotes"),
                              ("frobnicate", "lists them"), ("put k -d", "put `--`"), ("status --json=1", "needs no value"),
                              ("x" * 5000, "there is no verb")]:
             self.check(gossip(*typed.split()), USAGE, err=meant)
