@@ -273,8 +273,11 @@ static int check_run(struct checking *checking, const struct archive_run *run)
     else
         vouched = cut_vouches(checking, &owner, chain, run->link);
     if (!vouched)
-        return archive_fault(&checking->reader, "the seal of event %llu does not fit",
-                             (unsigned long long)run->last);
+        return archive_fault(
+            &checking->reader,
+            "the seal of event %llu does not fit, so no signature covers events %llu to %llu",
+            (unsigned long long)run->last, (unsigned long long)run->first,
+            (unsigned long long)run->last);
     checking->reader.told->events += run->last - run->first + 1;
     return GOSSIP_OK;
 }
