@@ -95,6 +95,7 @@ GUARD(limited_member_cannot_feign_a_nat)
         halt(3);
         pass(n1, STORY_MINUTE_MS);
         memcpy(entry, n3->identity->node, GOSSIP_ID_SIZE);
+        address_write(&peer_of(n2, n3)->address, entry + GOSSIP_ID_SIZE);
         hint.ask = (struct wire_bytes){n1->identity->node, GOSSIP_ID_SIZE};
         peer_of(n1, n2)->certificate.limit.is_set = true;
         peer_of(n1, n2)->has_unlimited = !is_limited;

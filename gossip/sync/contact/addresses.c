@@ -255,27 +255,27 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
     return verdict;
 }
 
-/* Many nodes are asked about a lost peer. Only its watcher (round.c) tells the peer of that, and
- * a node whose own id begins the question. */
+/* Many nodes are asked about a lost peer. Only its watcher (round.c) tells the peer of that. A
+ * question of addresses_open_paths() goes to one node alone. */
 static bool should_tell_sought(const struct gossip_node *node, const struct peer *peer,
-                               const struct wire_bytes *ask)
+                               bool is_lost)
 {
-    return (peer->number == node->turns.watched ||
-            memcmp(ask->data, node->identity->node, GOSSIP_ID_SIZE) == 0) &&
-           peer_can(peer, CAN_REOPEN_PATHS) && peer->presence.missed == 0;
+    return (peer->number == node->turns.watched || !is_lost) && peer_can(peer, CAN_REOPEN_PATHS) &&
+           peer->presence.missed == 0;
 }
 
-/* Tells a peer that asker cannot reach it. A NAT may have closed the path
- * between them, and only the node behind the NAT can open it again. */
+/* Tells a peer that asker cannot reach it. A NAT may have closed the path between them, and only
+ * the node behind the NAT can open it again. An empty address says that the asker has not lost the
+ * peer, and needs the path only now. */
 static int tell_sought(struct gossip_node *node, const struct peer *sought,
-                       const struct peer *asker)
+                       const struct peer *asker, bool is_lost)
 {
     uint8_t entry[ENTRY_SIZE];
     struct wire_addresses addresses = {.entries = {entry, sizeof(entry)},
                                        .ask = {sought->certificate.node, GOSSIP_ID_SIZE}};
     uint8_t message[GOSSIP_PLAIN_MAX];
 
-    write_entry(asker, &asker->address, entry);
+    write_entry(asker, is_lost ? &asker->address : &(struct gossip_address){0}, entry);
     return node_send(node, sought->number, MESSAGE_ADDRESSES, message,
                      wire_encode_addresses(&addresses, message, sizeof(message) - 1));
 }
@@ -287,6 +287,7 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
 {
     uint8_t entries[2][(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
     size_t sizes[2] = {0};
+    bool is_lost = memcmp(ask->data, node->identity->node, GOSSIP_ID_SIZE) != 0;
     int error;
 
     for (size_t i = 0; i < ask->size; i += GOSSIP_ID_SIZE) {
@@ -295,8 +296,8 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
         const struct target *target = other == NULL ? NULL : target_of(node, number);
 
-        if (is_heard && should_tell_sought(node, other, ask) &&
-            (error = tell_sought(node, other, node->peers.items[peer])) < 0)
+        if (is_heard && should_tell_sought(node, other, is_lost) &&
+            (error = tell_sought(node, other, node->peers.items[peer], is_lost)) < 0)
             return error;
         if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE)
             continue;
@@ -323,7 +324,11 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
         return GOSSIP_DATAGRAM_MALFORMED;
     if (addresses.ask.size == GOSSIP_ID_SIZE && addresses.entries.size == ENTRY_SIZE &&
         memcmp(addresses.ask.data, node->identity->node, GOSSIP_ID_SIZE) == 0) {
-        liveness_note_sought(node, peer, peers_find_node(&node->peers, addresses.entries.data));
+        struct gossip_address address;
+
+        address_read(addresses.entries.data + GOSSIP_ID_SIZE, &address);
+        liveness_note_sought(node, peer, peers_find_node(&node->peers, addresses.entries.data),
+                             address.port != 0);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {

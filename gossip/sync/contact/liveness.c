@@ -180,7 +180,7 @@ int liveness_time(struct gossip_node *node)
     return neighbours_send(node, node->peers.hearing.gateway, &(struct wire_spread){0});
 }
 
-void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker)
+void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker, bool is_lost)
 {
     struct peer *peer = seeker == NO_PEER ? NULL : node->peers.items[seeker];
 
@@ -188,7 +188,7 @@ void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t se
         node->now_ms - peer->presence.heard_ms < KEEP_LEAST_MS)
         return;
     peer_want_exchange(&node->peers, peer);
-    if (coverage_is_limited(node->peers.items[teller]))
+    if (!is_lost || coverage_is_limited(node->peers.items[teller]))
         return;
     note_lapse(node, peer);
     /* This peer has lost us before, so it keeps using the direct path and not a gateway. From now

@@ -33,8 +33,9 @@ void liveness_note_box(struct gossip_node *node, struct peer *peer);
 int liveness_time(struct gossip_node *node);
 uint64_t liveness_deadline(const struct gossip_node *node);
 
-/* Call this when teller says that a peer cannot reach us. seeker may be NO_PEER. */
-void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker);
+/* Call this when teller says that a peer cannot reach us. seeker may be NO_PEER. Unless is_lost,
+ * that peer only waits for a receipt. */
+void liveness_note_sought(struct gossip_node *node, uint32_t teller, uint32_t seeker, bool is_lost);
 
 /* Tells all alive peers that this boot ends. NOMEM. */
 int liveness_say_goodbye(struct gossip_node *node);
