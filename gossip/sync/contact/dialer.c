@@ -267,12 +267,18 @@ void dialer_note_foreign(struct gossip_node *node, const struct gossip_address *
 /* ---- Seeking lost members. ---- */
 
 /* A member of which we have only had reports is left to those that heard it. They also know of its
- * goodbye, and in a star no other node could reach it. */
+ * goodbye, and in a star no other node could reach it. But the word of others counts only while we
+ * hear the peer that has brought it. */
 static bool is_lost(const struct gossip_node *node, const struct peer *peer)
 {
-    if (!peer->presence.heard && peer->reported.heard_ms != 0)
+    bool has_reports = peer->reported.heard_ms > peer->presence.heard_ms;
+    bool has_lost_informant =
+        has_reports && node->peers.items[peer->reported.informant]->state != GOSSIP_PEER_ALIVE;
+
+    if (!has_lost_informant &&
+        (presence_is_indirect(node, peer) || (has_reports && !peer->presence.heard)))
         return false;
-    return !presence_is_heard(node, peer) && !presence_has_stopped(node, peer) &&
+    return peer->state != GOSSIP_PEER_ALIVE && !presence_has_stopped(node, peer) &&
            peer->end == NULL && !peer->has_left && !absence_is_over_limit(node, peer);
 }
 
@@ -304,7 +310,9 @@ static bool keeps_pace(const struct gossip_node *node)
 static uint64_t seek_pause(const struct gossip_node *node, const struct target *target)
 {
     const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
-    uint64_t lost_ms = most(node->lasting.start.ms, peer == NULL ? 0 : peer->presence.silent_ms);
+    uint64_t lost_ms =
+        most(node->lasting.start.ms,
+             peer == NULL ? 0 : most(peer->presence.silent_ms, peer->reported.heard_ms));
     uint64_t pause_ms = (node->now_ms - lost_ms) / SEEK_AGE_PART;
 
     if (!(target->kept || target->configured) || target->is_self || target->is_foreign)
