@@ -167,10 +167,12 @@ static void check_state(struct checker *checker, unsigned number, struct gossip 
         stats.runs_bytes > GOSSIP_RUNS_BYTES)
         checker_report(checker, INVARIANT_BOUNDS,
                        "n%u holds back %" PRIu64 " events of %" PRIu64 " bytes and %" PRIu64
-                       " runs of %" PRIu64 " bytes; %d, %d, %d and %d are allowed",
+                       " runs of %" PRIu64
+                       " bytes; %d and %d for each key and for unasked events, %d "
+                       "bytes of memory for all, and %d and %d for runs are allowed",
                        number + 1, stats.held_events, stats.held_bytes, stats.runs_held,
                        stats.runs_bytes, (int)GOSSIP_PENDING_EVENTS, (int)GOSSIP_PENDING_BYTES,
-                       (int)GOSSIP_RUNS_HELD, (int)GOSSIP_RUNS_BYTES);
+                       (int)HELD_MEMORY_MAX, (int)GOSSIP_RUNS_HELD, (int)GOSSIP_RUNS_BYTES);
 }
 
 void checker_stepped(struct checker *checker, unsigned number, struct gossip *gossip)
