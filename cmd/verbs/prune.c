@@ -69,7 +69,9 @@ static const struct command_option options[] = {
     {.name = "timeout",
      OPTION_SECONDS(struct prune_options, timeout_ms, 0, LAST_MS),
      .value = "TIME",
-     .text = "how long to wait for a member or reader that holds pruning back (2s)"},
+     .text =
+         "how long to wait for a member or reader that holds pruning back (2s); unless it is 0, "
+         "answers on a slow line get up to 15s"},
     {.name = NULL},
 };
 

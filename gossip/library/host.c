@@ -166,6 +166,16 @@ void host_note_wait(struct gossip *gossip)
     pace_note_wait(gossip->node, node_periods(gossip->node, PERIODS));
 }
 
+bool host_pruning_waits(const struct gossip *gossip, enum gossip_kept kept, uint64_t waited_ms,
+                        uint64_t patience_ms)
+{
+    if (kept == GOSSIP_KEPT_NOTHING || kept == GOSSIP_KEPT_RETAINED || patience_ms == 0)
+        return false;
+    return waited_ms < patience_ms ||
+           ((kept == GOSSIP_KEPT_MEMBER || kept == GOSSIP_KEPT_ONLY_COPY) &&
+            receipts_may_come(gossip->node, waited_ms));
+}
+
 void host_hurry_receipts(struct gossip *gossip)
 {
     receipts_hurry(gossip->node);

@@ -16,6 +16,7 @@
 #include "gossip/library/reads/undo.h"
 #include "gossip/reader.h"
 #include "gossip/renewal.h"
+#include "gossip/retention.h"
 #include "gossip/state/abilities.h"
 #include "gossip/state/activity.h"
 #include "gossip/values.h"
@@ -141,6 +142,11 @@ size_t host_held_memory(const struct gossip *gossip);
 
 /* As gossip_members_ask(), for one wait: it costs nothing once that has ended. */
 void host_ask_members(struct gossip *gossip);
+
+/* Whether pruning, which has been held back for this reason and for so long, should wait further.
+ * Beyond its patience it waits only for the members' answers on a slow line. */
+bool host_pruning_waits(const struct gossip *gossip, enum gossip_kept kept, uint64_t waited_ms,
+                        uint64_t patience_ms);
 
 /* As gossip_received_by() or gossip_received_directly_by(), but the node asks nobody for it. */
 int host_count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct);

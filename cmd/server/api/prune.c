@@ -18,11 +18,10 @@ static void serve_request(struct api *api, struct prune_request *request)
 
     if (pruner_slice(&api->pruner, &request->pruning, api_first_unread(api), request->end))
         request->moved_ms = now_ms();
-    request->is_running =
-        pruning->error == GOSSIP_OK &&
-        (pruning->kept == GOSSIP_KEPT_FOR_NOW ||
-         (pruning->kept != GOSSIP_KEPT_NOTHING && pruning->kept != GOSSIP_KEPT_RETAINED &&
-          now_ms() - request->moved_ms < request->patience_ms));
+    request->is_running = pruning->error == GOSSIP_OK &&
+                          (pruning->kept == GOSSIP_KEPT_FOR_NOW ||
+                           host_pruning_waits(api->pruner.gossip, pruning->kept,
+                                              now_ms() - request->moved_ms, request->patience_ms));
     pruner_pause(&api->pruner, pruning->kept == GOSSIP_KEPT_FOR_NOW, LOOK_MS);
 }
 

@@ -408,14 +408,16 @@ static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_re
                       uint32_t patience_ms, struct stage_pruned *pruned)
 {
     struct sim *sim = sim_of(stage);
-    uint64_t end_ms = world_now(sim->world) + patience_ms;
+    uint64_t begun_ms = world_now(sim->world);
     struct gossip_pruned done = {.size = sizeof(done)};
 
     world_ask_members(sim->world, sim->numbers[node]);
     while (world_prune(sim->world, sim->numbers[node], rules, &done) == GOSSIP_OK) {
+        const struct gossip *gossip = world_gossip(sim->world, sim->numbers[node]);
+
         pruned->events += done.events;
-        if (done.kept == GOSSIP_KEPT_NOTHING || done.kept == GOSSIP_KEPT_RETAINED ||
-            world_now(sim->world) >= end_ms) {
+        if (gossip == NULL ||
+            !host_pruning_waits(gossip, done.kept, world_now(sim->world) - begun_ms, patience_ms)) {
             snprintf(pruned->why, sizeof(pruned->why), "%s", kept_word(done.kept));
             break;
         }

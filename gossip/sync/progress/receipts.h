@@ -21,6 +21,10 @@ void receipts_note_poll(struct gossip_node *node);
  * times more. */
 void receipts_want(struct gossip_node *node);
 
+/* A node among far peers asks what they have only when it needs to know. Returns whether an answer
+ * may still be on its way, so long after receipts_want(). */
+bool receipts_may_come(const struct gossip_node *node, uint64_t waited_ms);
+
 /* Like receipts_want(), for a writer that waits for confirmation. Its events are pushed with this
  * batch, and receipts_follow() sends the request right behind them. NOMEM. */
 void receipts_hurry(struct gossip_node *node);
