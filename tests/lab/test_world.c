@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "cmd/sim/world/world.h"
+#include "gossip/library/host.h"
 #include "gossip/format/identity.h"
 #include "tests/campaign/spreading.h"
 
@@ -27,8 +28,9 @@ static void require_sound(struct world *world)
                  invariant_name(violation->invariant), violation->witness);
 }
 
-/* A busy minute of five nodes, and then quiet. */
-static uint64_t run_minute(uint64_t seed, enum world_store store, enum world_crypto crypto)
+/* A busy minute of five nodes, and then quiet. The onlooker watches the node that restarts. */
+static uint64_t watch_minute(uint64_t seed, enum world_store store, enum world_crypto crypto,
+                             struct onlooker onlooker)
 {
     struct world_options options = {.seed = seed, .nodes = 5, .store = store, .crypto = crypto};
     struct world *world = world_create(&options);
@@ -43,8 +45,10 @@ static uint64_t run_minute(uint64_t seed, enum world_store store, enum world_cry
         world_run(world, 300);
         if (i == 60)
             world_kill(world, 2, VIRTUAL_DAMAGE_LOST);
-        if (i == 100)
+        if (i == 100) {
             world_start(world, 2);
+            host_set_onlooker(world_gossip(world, 2), onlooker);
+        }
     }
     assert_true(world_run_until(world, world_in_step, 60000));
     world_examine(world);
@@ -52,6 +56,29 @@ static uint64_t run_minute(uint64_t seed, enum world_store store, enum world_cry
     trace = world_trace(world);
     world_destroy(world);
     return trace;
+}
+
+static uint64_t run_minute(uint64_t seed, enum world_store store, enum world_crypto crypto)
+{
+    return watch_minute(seed, store, crypto, (struct onlooker){0});
+}
+
+static void count_activity(void *context, const struct activity *activity)
+{
+    ((unsigned *)context)[activity->kind]++;
+}
+
+/* So --verbose changes nothing that a node sends or saves. */
+static void test_onlooker_changes_nothing(void **state)
+{
+    unsigned counts[ACTIVITY_REFUSAL + 1] = {0};
+
+    (void)state;
+    assert_int_equal(
+        watch_minute(1, WORLD_SQLITE, WORLD_STANDIN, (struct onlooker){count_activity, counts}),
+        run_minute(1, WORLD_SQLITE, WORLD_STANDIN));
+    for (enum activity_kind kind = 0; kind <= ACTIVITY_REFUSAL; kind++)
+        assert_true(counts[kind] > 0);
 }
 
 static void test_minute_over_memory(void **state)
@@ -476,6 +503,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_budget),
         cmocka_unit_test(test_operators),
+        cmocka_unit_test(test_onlooker_changes_nothing),
         cmocka_unit_test(test_minute_over_memory),
         cmocka_unit_test(test_minute_over_sqlite),
         cmocka_unit_test(test_minute_with_sodium),

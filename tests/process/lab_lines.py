@@ -66,6 +66,17 @@ class SeekingTest(Fixture):
                             for step in ("publish", "stop"))
         self.assertLess(stopped, 1.3 * running)
 
+    def test_the_word_of_a_peer_that_has_died_does_not_count(self):
+        for step in "publish", "restart":
+            for heal_s in 690, 810:
+                with self.subTest(step=step, heal_s=heal_s):
+                    self.play(f"nodes 3\nlink latency 20ms\nat 60s publish *\nat 2m cut n2 <-> n3\nat 3m {step} n2 n3\nat 10m kill n1\n"
+                              f"at 11m publish n2 n3\nat {heal_s}s heal\nexpect converged n2 n3 within 10s")
+
+    def test_a_member_that_has_left_is_not_sought(self):
+        left, lost = (self.sent(f"nodes 3\nat 20s {end} n3\nwait 300s", 120) for end in ("leave", "kill"))
+        self.assertLess(left, lost - 150)
+
     def test_members_that_a_peer_hears_are_not_sought(self):
         self.assertLess(self.sent("nodes 3\nat 20s cut n2 <-> n3\nwait 400s", 220), 130)
 
@@ -82,6 +93,19 @@ class OptionsTest(Fixture):
         plain, waited = (self.sent(f'nodes 11\naccess n2..n11 lte\nat 2m publish * "open" {wait}\nat 5m load 6/m of 200B for 35m\nwait 35m', 1200, "bytes")
                          for wait in ("", "received-by 1"))
         self.assertLess(waited, 1.1 * plain)
+
+    def test_many_waits_behind_nats_keep_no_path_open(self):
+        plain, waited = (self.sent("nodes 11\naccess n2..n11 lte\nnat n2..n11 2m\n"
+                                   + "".join(f'at {20 + 7 * i}m publish n{2 + i % 10} "x" {wait}\n' for i in range(30))
+                                   + "wait 1h", 233 * 60, "bytes") for wait in ("", "received-by 1"))
+        self.assertLess(waited, 1.2 * plain)
+
+    def test_one_prune_waits_for_the_answers_on_a_slow_line(self):
+        for line in "satellite", "2g":
+            for layout in "", "topology tree 5", "nat n2..n6 2m":
+                with self.subTest(line=line, layout=layout):
+                    self.play(f"nodes 6\nkeep 7d\naccess n2..n6 {line}\n{layout}\nat 10m every 10s until 15m publish n2\n"
+                              "at 930s prune n3\nexpect pruned n3 >= 31")
 
     def test_pruning_is_on_time_after_a_shop_has_closed(self):
         for layout in "", "topology tree 5", "nat n2..n6":
