@@ -357,6 +357,10 @@ int greet_past_boot(struct gossip_node *node, struct peer *peer,
 {
     const struct challenge *last = &peer->rings->challenge;
 
+    /* A late greeting of an earlier boot can make the one that runs seem past. Only one process has
+     * this address, and its welcome tells which. */
+    if (address_equal(&peer->address, address) && presence_is_quiet(node, peer))
+        return greet_unproven(node, peer->number, address);
     if (!address_equal(&last->address, address) ||
         node->now_ms - last->sent_ms >
             most(GOSSIP_HELLO_MAX_MS, node_periods(node, CHALLENGED_PERIODS)))
