@@ -17,7 +17,8 @@ void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms,
         if (rtt_ms <= 2 * peer->usual_ms + RTT_FAR_MS)
             peer->rtt_ms = peer->usual_ms;
         peer->leap_ms = 0;
-    } else if (peer->leap_ms == 0 && rtt_ms > peer_patience(peer)) {
+    } else if (peer->leap_ms == 0 &&
+               (rtt_ms > peer_patience(peer) || peer->state == GOSSIP_PEER_SILENT)) {
         peer->usual_ms = peer->rtt_ms;
         peer->leap_ms = now_ms;
         peer_want_exchange(peers, peer);

@@ -4,6 +4,8 @@
  */
 #include "cmd/sim/world/world_state.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/rtt.h"
+#include "gossip/sync/contact/dialer.h"
 #include "gossip/state/keepalive.h"
 #include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/contact/suspicion.h"
@@ -85,6 +87,44 @@ GUARD(first_word_of_a_member_that_was_just_heard_counts_briefly)
     assert_false(presence_is_reported(n1, member));
 }
 
+/* A late greeting of an earlier boot has made the one that runs seem past. */
+GUARD(past_boot_is_greeted_if_the_present_one_is_quiet)
+{
+    for (int is_quiet = 0; is_case(is_quiet, 2); is_quiet++) {
+        halt(2);
+        pass(n1, STORY_MINUTE_MS);
+        OK(peer_set_boot(peer_of(n1, n2), n2->boot.id + 1, 0));
+        if (!is_quiet)
+            peer_note_heard(peer_of(n1, n2), n1->now_ms);
+        assert_int_equal(tell(n2, n1, MESSAGE_RECEIPT_ASK, (uint8_t[]){0}, 0),
+                         GOSSIP_DATAGRAM_REPLAYED);
+        pass(n1, n1->options.period_ms);
+        OK(dialer_time(n1));
+        assert_int_equal(count_sent(n1, n2, SENT_HELLO), is_quiet);
+        carry(n1, n2, SENT_HELLO);
+        carry(n2, n1, SENT_WELCOME);
+        assert_int_equal(peer_boot_is_past(peer_of(n1, n2), n2->boot.id), !is_quiet);
+    }
+}
+
+/* The answers to our hellos come together, and none is later than the one before lets us expect. */
+GUARD(stall_of_a_silent_peer_does_not_stay_in_its_round_trip)
+{
+    struct peer *peer;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    peer->rtt_ms = 1000;
+    peer->state = GOSSIP_PEER_SILENT;
+    pass(n1, STORY_MINUTE_MS);
+    for (uint64_t ms = 2000; ms <= 16000; ms *= 2) {
+        peers_note_answer(&n1->peers, peer, n1->now_ms - ms, n1->now_ms);
+        peer->state = GOSSIP_PEER_ALIVE;
+    }
+    peers_note_answer(&n1->peers, peer, n1->now_ms, n1->now_ms + 1000);
+    assert_int_equal(peer->rtt_ms, 1000);
+}
+
 GUARD(limited_member_cannot_feign_a_nat)
 {
     for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
@@ -128,6 +168,8 @@ int main(void)
         GUARD_TEST(four_questions_differ),
         GUARD_TEST(only_a_fresh_answer_vouches),
         GUARD_TEST(first_word_of_a_member_that_was_just_heard_counts_briefly),
+        GUARD_TEST(past_boot_is_greeted_if_the_present_one_is_quiet),
+        GUARD_TEST(stall_of_a_silent_peer_does_not_stay_in_its_round_trip),
         GUARD_TEST(limited_member_cannot_feign_a_nat),
         GUARD_TEST(path_that_a_nat_had_closed_raises_no_doubt),
     };
