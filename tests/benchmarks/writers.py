@@ -8,6 +8,7 @@ memory in MiB. It exits with 1 if a catch-up does not end, or takes more than tw
 import argparse
 import contextlib
 import dataclasses
+import json
 import random
 import re
 import shutil
@@ -39,10 +40,15 @@ def draw(seed: int) -> Join:
                 peers=lots.choice([1, 1, 3]), had=lots.choice([0, 0, 30, 60]))
 
 
-def prune(node: Node, keep: int) -> float:
+def prune(node: Node, events: int, keep: int) -> float:
     """The writers have never run, so they must go first. Returns the seconds of the pruning."""
     node.ask("remove", "--force", *re.findall(r"^w\d+", node.ask("members"), re.M))
-    return node.seconds_of("prune", "--keep", keep)
+    node.ask("prune", "--keep", events - 1, "--timeout", "1m")  # A node that has just started prunes nothing for a while.
+    began = time.monotonic()
+    answer = json.loads(node.ask("prune", "--keep", keep, "--json"))
+    if answer["kept"] != keep:
+        raise Failure(f"pruning has kept {answer['kept']} events instead of {keep}: {answer['why']}")
+    return time.monotonic() - began
 
 
 def make_nodes(gossip: Path, place: Path, join: Join, seed: int) -> tuple[list[Node], Node]:
@@ -61,7 +67,7 @@ def make_nodes(gossip: Path, place: Path, join: Join, seed: int) -> tuple[list[N
             node.ask("import", archive)
     if join.pruned:
         with peers[0].up():
-            prune(peers[0], join.events * (100 - join.pruned) // 100)
+            prune(peers[0], join.events, join.events * (100 - join.pruned) // 100)
     return peers, late
 
 
@@ -93,7 +99,7 @@ def daily_work(gossip: Path, place: Path, writers: int, events: int) -> list[flo
     figures = catch_up(peers, late)[:2]
     with peers[0].up():
         peers[0].ask("remove", "--force", "late")
-        return [*figures, peers[0].seconds_of("keys"), peers[0].seconds_of("view", "--json"), prune(peers[0], events // 200)]
+        return [*figures, peers[0].seconds_of("keys"), peers[0].seconds_of("view", "--json"), prune(peers[0], events, events // 200)]
 
 
 def main(arguments: list[str], build: Callable[[], Path]) -> int:
