@@ -148,6 +148,12 @@ class ChangeTest(Fixture):
                   "at 240s publish n1 100 of 60000B\nat 241s publish n3\nwait 1s")
         self.assertIn(("n2", "n3:2"), [(each["node"], each["event"]) for each in self.records("events.jsonl", "delivered")])
 
+    def test_events_do_not_overtake_their_own_backlog(self):
+        """The writer needs four fifths of the line."""
+        for seed in 1, 2, 3:
+            self.lab("run", self.write("nodes 2\nlink latency 300ms bandwidth 9.6kbit/s\nat 20s load 235/m of 200B on n1 for 600s\n"
+                                       "at 620s expect converged within 30s\n"), "--seed", str(seed))
+
     def test_steady_events_do_not_overtake_each_other(self):
         """Each site gathers one or two of them at a time. 0.7.0 sends 12.8 MB."""
         sent = self.sent("nodes 6\naccess n1 down 50Mbit/s up 10Mbit/s latency 10ms\naccess n2..n6 down 2Mbit/s up 256kbit/s latency 20ms\n"

@@ -684,6 +684,9 @@ bool flow_admit_overtaking(struct gossip_node *node, struct peer *peer, const st
     if (bytes > SMALL_BYTES || !peer_is_far(peer) || !peer_can(peer, CAN_TAKE_LIGHT_PUSHES) ||
         flow->light >= LIGHT_MAX / 2)
         return false;
+    /* The peer could not use events that overtake earlier ones of their own author. */
+    if (flow->open > 0 && (flow->window_authors & flow_author_bit(author->stored.number)) != 0)
+        return false;
     for (size_t i = 0; i < flow->rest_count; i++) {
         if (memcmp(flow->rest[i].author, author->stored.id, GOSSIP_ID_SIZE) == 0)
             return false;

@@ -65,6 +65,7 @@ struct flow {
         uint64_t last;
     } rest[GOSSIP_WANTS_MAX]; /* What further windows will bring. */
     size_t rest_count;
+    uint64_t window_authors; /* flow_author_bit() of each with a backlog in the last window. */
     /* The pull that the peer's last ack said it waits for, although we were not answering it; or
      * 0. */
     uint64_t idle_request;
@@ -136,6 +137,12 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
 /* Returns whether a push to peer may go now. If not, drops the pushes that wait for it, and the
  * peer learns of the events by an exchange. */
 bool flow_admit_push(struct gossip_node *node, struct peer *peer);
+
+/* Authors may share a bit. The events of one then only wait for those of the other. */
+static inline uint64_t flow_author_bit(uint32_t author)
+{
+    return UINT64_C(1) << author % 64;
+}
 
 /* Call this first. Returns whether an author's new events of so many bytes are to overtake the
  * large ones of another author, as a light push. */

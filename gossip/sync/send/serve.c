@@ -319,6 +319,15 @@ static int tell_pruned(struct gossip_node *node, uint32_t peer, const struct wir
     return GOSSIP_OK;
 }
 
+static void note_authors(struct flow *flow, const struct window *window)
+{
+    flow->window_authors = 0;
+    for (size_t i = 0; i < window->offer_count; i++) {
+        if (window->offers[i].bytes > SMALL_BYTES)
+            flow->window_authors |= flow_author_bit(window->offers[i].author);
+    }
+}
+
 /* Notes what the next windows of a flowing answer are to bring. */
 static void note_rest(struct flow *flow, const struct window *window)
 {
@@ -417,6 +426,8 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
     }
     if (error < 0)
         return error;
+    if (flows)
+        note_authors(flow, window);
     if (flows && is_full && !window->more && flow->index < FLOW_PARTS)
         note_rest(flow, window);
     /* An answer that does not flow goes at once, and a run may have a megabyte. */
