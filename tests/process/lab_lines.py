@@ -107,6 +107,11 @@ class OptionsTest(Fixture):
                     self.play(f"nodes 6\nkeep 7d\naccess n2..n6 {line}\n{layout}\nat 10m every 10s until 15m publish n2\n"
                               "at 930s prune n3\nexpect pruned n3 >= 31")
 
+    def test_that_wait_does_not_delay_the_script(self):
+        for who in "n1", "n1 n2":
+            self.play(f"nodes 3\naccess n2 n3 2g\npublish n1 3\nat 60s kill n3\nat 61s publish n1 3\nat 64s prune {who}\n"
+                      "at 67s publish n1\nat 69s expect events n2 7")
+
     def test_pruning_is_on_time_after_a_shop_has_closed(self):
         for layout in "", "topology tree 5", "nat n2..n6":
             for end in "stop", "kill":

@@ -405,7 +405,7 @@ static bool sim_disk(struct stage *stage, unsigned node, enum script_disk disk, 
 }
 
 static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_retention *rules,
-                      uint32_t patience_ms, struct stage_pruned *pruned)
+                      uint32_t patience_ms, uint64_t until_ms, struct stage_pruned *pruned)
 {
     struct sim *sim = sim_of(stage);
     uint64_t begun_ms = world_now(sim->world);
@@ -414,10 +414,11 @@ static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_re
     world_ask_members(sim->world, sim->numbers[node]);
     while (world_prune(sim->world, sim->numbers[node], rules, &done) == GOSSIP_OK) {
         const struct gossip *gossip = world_gossip(sim->world, sim->numbers[node]);
+        uint64_t waited_ms = world_now(sim->world) - begun_ms;
 
         pruned->events += done.events;
-        if (gossip == NULL ||
-            !host_pruning_waits(gossip, done.kept, world_now(sim->world) - begun_ms, patience_ms)) {
+        if (gossip == NULL || (waited_ms >= patience_ms && world_now(sim->world) >= until_ms) ||
+            !host_pruning_waits(gossip, done.kept, waited_ms, patience_ms)) {
             snprintf(pruned->why, sizeof(pruned->why), "%s", kept_word(done.kept));
             break;
         }
