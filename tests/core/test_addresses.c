@@ -154,7 +154,7 @@ GUARD(members_whose_saved_addresses_are_confirmed_take_turns)
 
     for (int why = 0; is_case(why, CASES); why++) {
         halt(2);
-        for (uint8_t i = 1; i <= MEMBERS; i++) {
+        for (uint8_t i = 1; i <= (uint8_t)MEMBERS; i++) {
             const struct gossip_address saved = {.ip = {0xfd}, .port = i};
             const uint8_t *member = add_member(n1, i, 0)->node;
             struct peer *peer = n1->peers.items[peers_find_node(&n1->peers, member)];
