@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import re
+import runpy
 import shutil
 import signal
 import subprocess
@@ -99,6 +100,11 @@ class Bench(unittest.TestCase):
         self.assertRegex(tables, r"when pruned, ms +\d")
         self.assertRegex(tables, r"(?s)over --api.*\d")
         self.assert_nothing_is_left()
+
+    def test_every_program_that_is_measured_is_built(self) -> None:
+        used = re.findall(r'"benchmark_(\w+)"', (ROOT / "tests/benchmarks/measures.py").read_text(encoding="utf-8"))
+        self.assertIn("access", used)
+        self.assertLessEqual(set(used), set(runpy.run_path(str(ROOT / "scripts/bench"))["PROGRAMS"]))
 
     def test_many_writers(self) -> None:
         with self.start("writers") as process:

@@ -117,7 +117,7 @@ PARTS = {
     "everyday": Part("Everyday work", list(EVERYDAY_COLUMNS.values())),
     "bulk": Part("Many values", [
         Column("view of 100,000 values, unsorted", "ms", "etcd"),
-        Column("the same when pruned", "ms", "etcd"),
+        Column("the same when pruned", "ms"),
         Column("view of a million", "times that of 100,000"),
         Column("batches of one client: puts", f"times those of {cluster.MANY} clients"),
         Column("batches of one client: gets", f"times those of {cluster.MANY} clients"),
@@ -338,7 +338,7 @@ def etcd_bulk(context: Context) -> Figures:
         node.start()
         node.load("fill", cluster.MANY, 0, context.sizes.shared_keys, 0)
         view = bulk.view_ms(node, context.sizes.shared_keys)
-    return [view, view, None, None, None, None, None]
+    return [view, None, None, None, None, None, None]
 
 
 def gossip_wear(context: Context) -> Figures:
