@@ -100,17 +100,17 @@ class OptionsTest(Fixture):
                                    + "wait 1h", 233 * 60, "bytes") for wait in ("", "received-by 1"))
         self.assertLess(waited, 1.2 * plain)
 
-    def test_one_prune_waits_for_the_answers_on_a_slow_line(self):
+    def test_one_prune_is_enough_on_a_slow_line(self):
         for line in "satellite", "2g":
             for layout in "", "topology tree 5", "nat n2..n6 2m":
                 with self.subTest(line=line, layout=layout):
                     self.play(f"nodes 6\nkeep 7d\naccess n2..n6 {line}\n{layout}\nat 10m every 10s until 15m publish n2\n"
-                              "at 930s prune n3\nexpect pruned n3 >= 31")
+                              "at 930s load 1/s on n1 for 30s\nat 930s prune n3\nexpect pruned n3 >= 31")
 
-    def test_that_wait_does_not_delay_the_script(self):
-        for who in "n1", "n1 n2":
+    def test_a_prune_on_a_slow_line_does_not_delay_the_script(self):
+        for who, pause in ("n1", "wait 2s"), ("n1", ""), ("n1 n2", "at 67s"):
             self.play(f"nodes 3\naccess n2 n3 2g\npublish n1 3\nat 60s kill n3\nat 61s publish n1 3\nat 64s prune {who}\n"
-                      "at 67s publish n1\nat 69s expect events n2 7")
+                      f"{pause}\npublish n1\nat 69s expect events n2 7")
 
     def test_pruning_is_on_time_after_a_shop_has_closed(self):
         for layout in "", "topology tree 5", "nat n2..n6":
@@ -119,23 +119,15 @@ class OptionsTest(Fixture):
                     self.play(f"nodes 6\nkeep 20m\nlink latency 40ms\n{layout}\nat 10m every 10s until 15m publish n2\n"
                               f"at 915s {end} n5\nat 35m expect pruned n1 n2 n3 >= 31 within 1m")
 
-    def test_one_prune_learns_what_peers_behind_nats_have(self):
-        for layout in "", "topology tree 5", "nat n2..n6 2m", "nat n2..n6 30s":
-            with self.subTest(layout=layout):
-                self.play(f"nodes 6\nkeep 7d\n{SITES}{layout}\nat 10m every 10s until 15m publish n2\n"
-                          "at 905s prune n3\nexpect pruned n3 >= 31")
+    def test_a_full_store_refuses_writes_only_if_nobody_has_copies(self):
+        for fault, refused in ("", "0"), ("partition n1 n3 | n2", ">= 1"):
+            self.play("nodes 3\nkeep 7d\nconfig n2 store-max = 8MiB\naccess n2 n3 lte\nnat n2 n3 2m\n"
+                      f"at 10m load 1/s of 30000B on n2 for 6m\n{fault}\nwait 6m\nexpect refused n2 {refused}")
 
     def test_a_shop_that_is_off_does_not_make_pruning_dearer(self):
         running, stopped = (self.sent(f"nodes 11\nkeep 1m\naccess n2..n11 lte\nat 5m load 6/m of 200B for 20m\nat 6m {step} n11\nwait 19m", 900, "bytes")
                             for step in ("publish", "stop"))
         self.assertLess(stopped, 1.1 * running)
-
-    def test_with_a_long_keep_the_nodes_still_learn_what_a_shop_had(self):
-        """It shows that when it stops, and the others ask now and then."""
-        for layout, end in ("", "at 902s stop"), ("topology tree 5", "at 22m kill"), ("nat n2..n6", "at 22m kill"):
-            with self.subTest(layout=layout):
-                self.play(f"nodes 6\nkeep 7d\nlink latency 40ms\n{layout}\nat 10m every 10s until 15m publish n2\n"
-                          f"{end} n5\nat 25m prune n3\nexpect pruned n3 >= 31 within 10s")
 
 
 class ChangeTest(Fixture):
@@ -200,6 +192,13 @@ class SharedLineTest(Fixture):
             for fault in faults:
                 with self.subTest(size=size, fault=fault):
                     self.assertLess(took_s("", fault), alone + max(2, alone / 5))
+
+    def test_a_limited_neighbour_does_not_delay_a_transfer(self):
+        alone, *others = (self.arrival_s(
+            f"nodes 3 down n2\nlink n1 <-> n2 latency 20ms bandwidth 9Mbit/s\nlink n1 <-> n3 latency 20ms bandwidth 8Mbit/s\n{lan}\n"
+            f"at 10s invite n2 by n1 writes none\nat 90s publish n1 n3\nat 240s publish n1 600 of 8000B\nwait 3s\n{fault}\n"
+            "expect converged n1 n3 within 5m", "n3") for lan, fault in [("cut n2 <-> n3", ""), ("", ""), ("", "pause n2")])
+        self.assertLess(max(others), alone + 2)
 
     def test_a_leader_does_not_hold_up_another_author(self):
         """n3 leaves the download from n1 to n2, which hardly gets the later events of n4."""

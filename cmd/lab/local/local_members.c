@@ -16,7 +16,7 @@
 #include "gossip/renewal.h"
 
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
-                 uint32_t patience_ms, uint64_t until_ms, struct stage_pruned *pruned)
+                 uint32_t patience_ms, struct stage_pruned *pruned)
 {
     struct local *local = local_of(stage);
     struct text answer = {0};
@@ -24,7 +24,6 @@ bool local_prune(struct stage *stage, unsigned number, const struct gossip_reten
     char target[96];
     bool is_good;
 
-    (void)until_ms; /* A real node decides that by itself. */
     if (rules->keep_ms > 0)
         snprintf(rule, sizeof(rule), "keep_ms=%" PRIu64, rules->keep_ms);
     else if (rules->keep_events > 0)

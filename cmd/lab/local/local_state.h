@@ -191,7 +191,7 @@ void local_drop_publications(struct local_node *node);
 
 /* As in stage_ops. */
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
-                 uint32_t patience_ms, uint64_t until_ms, struct stage_pruned *pruned);
+                 uint32_t patience_ms, struct stage_pruned *pruned);
 bool local_order(struct stage *stage, enum statement_kind kind, unsigned number, unsigned by);
 bool local_verb(struct stage *stage, enum statement_kind kind, unsigned number);
 bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights,

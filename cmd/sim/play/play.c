@@ -280,33 +280,16 @@ static void do_due(struct play *play)
     }
 }
 
-/* The next repetition or end of a fault, if that comes before due; else due. */
-static uint64_t first_due(const struct play *play, uint64_t due)
+static void pass(struct play *play, uint64_t until_ms)
 {
+    uint64_t due = play->sample_ms < until_ms ? play->sample_ms : until_ms;
+
     for (size_t i = 0; i < play->repeated_count; i++)
         if (next_due(play, &play->repeated[i]) < due)
             due = next_due(play, &play->repeated[i]);
     for (size_t i = 0; i < play->ending_count; i++)
         if (play->endings[i].due_ms < due)
             due = play->endings[i].due_ms;
-    return due;
-}
-
-uint64_t play_next_step_ms(const struct play *play, const struct statement *statement)
-{
-    for (size_t i = 0; i < play->script->count; i++) {
-        const struct statement *next = &play->script->statements[i];
-
-        if (next->line > statement->line && next->is_at && !next->is_relative && !next->is_dropped)
-            return first_due(play, next->at_ms);
-    }
-    return first_due(play, UINT64_MAX);
-}
-
-static void pass(struct play *play, uint64_t until_ms)
-{
-    uint64_t due = first_due(play, play->sample_ms < until_ms ? play->sample_ms : until_ms);
-
     play_require(play, 0, play->stage->ops->advance(play->stage, due));
     if (!play->failed)
         do_due(play);

@@ -8,21 +8,17 @@
 
 enum { RECEIPTS_MS = 1000 };
 
-/* A repeated statement does not wait for receipts: they are there at its next turn. A longer wait
- * on a slow line ends so early that the script's next step is on time. */
+/* A repeated statement does not wait for receipts: they are there at its next turn. */
 bool play_prune(struct play *play, const struct statement *statement, unsigned node)
 {
     struct stage *stage = play->stage;
     const struct gossip_retention rules = {
         .size = sizeof(rules), .keep_ms = statement->time_ms, .keep_events = statement->number};
     struct stage_pruned pruned = {.why = "failed"};
-    uint64_t next_ms = play_next_step_ms(play, statement);
-    uint64_t usual_ms = (uint64_t)RECEIPTS_MS * node_set_count(statement->nodes);
     char line[96];
 
     stage->journal->may_have_floors = true;
-    if (!stage->ops->prune(stage, node, &rules, statement->every_ms > 0 ? 0 : RECEIPTS_MS,
-                           next_ms > usual_ms ? next_ms - usual_ms : 0, &pruned))
+    if (!stage->ops->prune(stage, node, &rules, statement->every_ms > 0 ? 0 : RECEIPTS_MS, &pruned))
         return false;
     snprintf(line, sizeof(line), "pruned %" PRIu64 " events; kept: %s", pruned.events, pruned.why);
     journal_notice(stage->journal, play_now(play), node, line);

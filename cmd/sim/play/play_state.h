@@ -135,10 +135,6 @@ struct play {
 /* ---- play.c ---- */
 
 uint64_t play_now(const struct play *play);
-
-/* The next moment for which the script has planned something after statement, or UINT64_MAX. */
-uint64_t play_next_step_ms(const struct play *play, const struct statement *statement);
-
 struct check *play_add_check(struct play *play, unsigned line);
 
 /* Ends the run if the stage could not do what it was told. */

@@ -119,10 +119,9 @@ struct stage_ops {
                    const struct write_limit *limit);
 
     /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
-     * is held back, and leaves *pruned alone if the node fails. On a slow line it waits longer for
-     * answers, in virtual time at most until until_ms. leave() asks like publish(). */
+     * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */
     bool (*prune)(struct stage *stage, unsigned node, const struct gossip_retention *rules,
-                  uint32_t patience_ms, uint64_t until_ms, struct stage_pruned *pruned);
+                  uint32_t patience_ms, struct stage_pruned *pruned);
     bool (*leave)(struct stage *stage, unsigned node);
     bool (*order)(struct stage *stage, enum statement_kind kind, unsigned node,
                   unsigned by); /* See TRAIT_ORDER. */

@@ -404,21 +404,26 @@ static bool sim_disk(struct stage *stage, unsigned node, enum script_disk disk, 
     return sim_goes_on(sim);
 }
 
+static bool has_prune(const struct script *script)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].kind == STATEMENT_PRUNE && !script->statements[i].is_dropped)
+            return true;
+    return false;
+}
+
 static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_retention *rules,
-                      uint32_t patience_ms, uint64_t until_ms, struct stage_pruned *pruned)
+                      uint32_t patience_ms, struct stage_pruned *pruned)
 {
     struct sim *sim = sim_of(stage);
-    uint64_t begun_ms = world_now(sim->world);
+    uint64_t end_ms = world_now(sim->world) + patience_ms;
     struct gossip_pruned done = {.size = sizeof(done)};
 
     world_ask_members(sim->world, sim->numbers[node]);
     while (world_prune(sim->world, sim->numbers[node], rules, &done) == GOSSIP_OK) {
-        const struct gossip *gossip = world_gossip(sim->world, sim->numbers[node]);
-        uint64_t waited_ms = world_now(sim->world) - begun_ms;
-
         pruned->events += done.events;
-        if (gossip == NULL || (waited_ms >= patience_ms && world_now(sim->world) >= until_ms) ||
-            !host_pruning_waits(gossip, done.kept, waited_ms, patience_ms)) {
+        if (done.kept == GOSSIP_KEPT_NOTHING || done.kept == GOSSIP_KEPT_RETAINED ||
+            world_now(sim->world) >= end_ms) {
             snprintf(pruned->why, sizeof(pruned->why), "%s", kept_word(done.kept));
             break;
         }
@@ -700,6 +705,8 @@ struct stage *stage_sim_open(const struct script *script, uint64_t seed, struct 
         .store = WORLD_SQLITE,
         .crypto = seed % REAL_EVERY == 0 ? WORLD_SODIUM : WORLD_STANDIN,
         .incurious = is_released(script),
+        /* Scripts rely on a prune of one second, which is too short to ask over a slow line. */
+        .keeps_asking = has_prune(script),
         .forgets = script_is_off(script, STATEMENT_PERSISTENCE),
         /* The checker must be told of each write, and holds nodes to the promises of gossip. */
         .unchecked = program || script_is_off(script, STATEMENT_PERSISTENCE),

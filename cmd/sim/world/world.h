@@ -92,6 +92,9 @@ struct world_options {
     /* Nodes of world_configure() neither ask for versions nor watch their own health. Both cost
      * datagrams. */
     bool incurious;
+    /* Once such a node has asked what its members have, it keeps learning that, like a program
+     * that may call gossip_prune() at any time. */
+    bool keeps_asking;
     const struct rogue_ops *rogue; /* NULL: there is no rogue beside the nodes. */
     struct world_budget budget;
 };

@@ -14,6 +14,7 @@
 #include "cmd/server/node/pruner.h"
 #include "cmd/server/node/troubles.h"
 #include "gossip/library/host.h"
+#include "gossip/state/pace.h"
 #include "store/directory.h"
 
 struct world_server {
@@ -341,6 +342,8 @@ void world_serve(struct world_node *node)
         world_died(node, "ends", error, node->store->ops->explain(node->store));
         return;
     }
+    if (world->options.keeps_asking && node->gossip->node->lasting.start.wants_receipts)
+        pace_need_to_know(node->gossip->node, UINT64_MAX);
     lan_run(&server->lan, false, node->gossip, &node->address, server->log);
     if (!world->options.incurious)
         troubles_run(&server->troubles, subject_of(node), &node->time, server->log);
