@@ -85,7 +85,7 @@ static void prune_waits_for_answers_on_a_slow_line(struct story *story)
     }
 }
 
-/* The shop shows that when it stops, and the others ask now and then. */
+/* A shop that stops tells the others what it has. They also ask it now and then. */
 static void prune_knows_what_a_closed_shop_had(struct story *story)
 {
     for (enum layout layout = 0; layout <= NATS; layout++) {

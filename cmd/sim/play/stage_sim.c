@@ -705,7 +705,7 @@ struct stage *stage_sim_open(const struct script *script, uint64_t seed, struct 
         .store = WORLD_SQLITE,
         .crypto = seed % REAL_EVERY == 0 ? WORLD_SODIUM : WORLD_STANDIN,
         .incurious = is_released(script),
-        /* Scripts rely on a prune of one second, which is too short to ask over a slow line. */
+        /* A prune waits only one second, so nodes on a slow line must ask before it begins. */
         .keeps_asking = has_prune(script),
         .forgets = script_is_off(script, STATEMENT_PERSISTENCE),
         /* The checker must be told of each write, and holds nodes to the promises of gossip. */
