@@ -26,11 +26,11 @@ static uint64_t size_of(sqlite3_file *file)
     return file != NULL && file->pMethods->xFileSize(file, &size) == SQLITE_OK ? (uint64_t)size : 0;
 }
 
-void sqlite_lengths_start(struct sqlite_lengths *lengths, struct sqlite3 *db)
+void sqlite_lengths_start(struct sqlite_lengths *lengths, struct sqlite3 *db, bool has_log)
 {
     *lengths = (struct sqlite_lengths){.db = db};
     lengths->database = size_of(file_of(lengths, DATABASE));
-    lengths->log = size_of(file_of(lengths, LOG));
+    lengths->log = !has_log ? 0 : size_of(file_of(lengths, LOG));
 }
 
 void sqlite_lengths_note_commit(struct sqlite_lengths *lengths, uint64_t frames, uint64_t page_size)

@@ -25,7 +25,9 @@ struct sqlite_lengths {
     enum { LENGTHS_WHOLE, LENGTHS_SHORT_LOG, LENGTHS_SHORT_DATABASE } state; /* A loss is final. */
 };
 
-void sqlite_lengths_start(struct sqlite_lengths *lengths, struct sqlite3 *db);
+/* has_log: the database had a log when it was opened. Otherwise SQLite may hand out its rollback
+ * journal in that place. */
+void sqlite_lengths_start(struct sqlite_lengths *lengths, struct sqlite3 *db, bool has_log);
 
 /* After each commit, with the frames that the log has now. */
 void sqlite_lengths_note_commit(struct sqlite_lengths *lengths, uint64_t frames,

@@ -7,9 +7,11 @@ Each folder beside this file is named after the commit of a release, and make-st
 with that release's command.
 """
 
+import contextlib
 import json
 import os
 import shutil
+import sqlite3
 import subprocess
 import sys
 import unittest
@@ -163,6 +165,15 @@ class ReleasedTest(StoredFixture):
         self.start(self.node, "--alone-after", "1ms")
         self.check(gossip("publish", "--dir", self.node, "after the restore"), OK)
         old = read_lines(self.stored("log.json"))[:-1] # The last was written after the backup.
+        self.check_events(self.log("--all")[:len(old)], old)
+
+    def test_backup_without_a_log(self):
+        """VACUUM INTO writes a database with a rollback journal."""
+        backup = os.path.join(self.place, "vacuumed.db")
+        with contextlib.closing(sqlite3.connect(os.path.join(self.place, "backup.db"))) as database:
+            database.execute("VACUUM INTO ?", [backup])
+        self.assertEqual(gossip("restore", "--dir", self.node, backup).code, OK)
+        old = read_lines(self.stored("log.json"))[:-1]
         self.check_events(self.log("--all")[:len(old)], old)
 
     def test_archive(self):
