@@ -9,6 +9,8 @@ enum {
     AHEAD_EVENTS = GOSSIP_PENDING_EVENTS * 3 / 4,
     AHEAD_BYTES = GOSSIP_PENDING_BYTES / 2,
     AHEAD_AUTHORS = 4,
+    /* With more, the epochs that one pull names would not fit into the room of their key. */
+    SHORT_REST = 2 * GOSSIP_SEAL_EVERY,
     /* Other peers may be bringing the awaited authors, so these leave room for more needs. */
     AWAITED_MAX = NEEDS_MAX * 3 / 4,
 };
@@ -90,6 +92,8 @@ static void add(const struct gossip_node *node, const uint8_t *id, uint64_t has,
     }
     memcpy(need.author, id, GOSSIP_ID_SIZE);
     need.last = author == NULL ? GOSSIP_SEAL_EVERY : horizon_of(node, author);
+    if (has <= (author == NULL ? 0 : author->stored.have) + SHORT_REST && !is_crowded(&node->held))
+        need.last = most(need.last, has + GOSSIP_SEAL_EVERY - 1 - (has - 1) % GOSSIP_SEAL_EVERY);
     if (need.last > tail)
         needs->items[needs->count++] = need;
 }

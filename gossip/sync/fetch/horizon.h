@@ -12,7 +12,8 @@
  *
  *   1. A pull asks for everything until a pulled event waits. Its answer is ended if it piles up.
  *   2. Then pulls are paced. They ask for each author only up to its horizon: a multiple of 64,
- *      which lies further ahead the more of the last deliveries were that author's.
+ *      which lies further ahead the more of the last deliveries were that author's. A short
+ *      rest is asked for whole, or each former epoch of a member would cost a round trip.
  *   3. Authors come first that are waited for and hold nothing, beginning with those that the
  *      oldest event waits for. If the room is half full, or an author has lost events for
  *      lack of room, that author is asked for only once it holds nothing.
