@@ -71,6 +71,13 @@ class Run:
             agreed = self.agreement(heal)
             yield agreed["time_ms"] - heal["time_ms"] if agreed["at"] <= self.next(heal, "network")["at"] else None
 
+    def arrears(self):
+        """For each heal: the time until the nodes that ran then had the events from before it."""
+        for heal in self.find("network", sides=[]):
+            earlier = {each["event"] for each in self.find("published") if each["at"] < heal["at"]}
+            yield max([0] + [each["time_ms"] - heal["time_ms"] for each in self.find("delivered")
+                             if each["event"] in earlier and self.lacks(each["node"], heal)])
+
     def gap(self):
         return max(self.next(now, "delivered", "ended", node=node)["time_ms"] - now["time_ms"]
                    for now in self.find("published", "delivered", "started") for node in NODES if self.lacks(node, now))
@@ -123,11 +130,27 @@ class FiguresTest(labs.LabTest):
         }
         self.assertEqual({name: verdict.get(name) for name in expected}, expected)
         self.assertEqual([heal["took_ms"] if heal["agreed"] else None for heal in verdict["heals"]], list(run.heals()))
+        self.assertEqual([heal["caught_up_ms"] for heal in verdict["heals"]], list(run.arrears()))
         self.assertEqual(verdict["longest_gap"]["ms"], run.gap())
         row, = csv.DictReader(self.lab(*words, "--csv")[0].splitlines())
         self.assertEqual(float(row["rounds"]), run.convergence() / 1000)
         self.assertEqual(float(row["coverage_percent"]), 100 * (1 + len(deliveries) / expected["events"]) / len(NODES))
         self.assertAlmostEqual(float(row["datagrams_per_event"]), traffic["datagrams"] / expected["events"], delta=0.1)
+
+    def test_a_heal_under_load_does_not_count_the_rest_of_the_load(self):
+        name = self.write("nodes 4\nlink latency 150ms\nat 5s load 10/s for 45s\nat 10s partition n1 n2 | n3 n4 for 10s\n"
+                          "at 51s expect converged within 1m\n")
+        out = self.lab("run", name)[0]
+        heal, = json.loads(self.read("verdict.json"))["heals"]
+        self.assertLess(heal["caught_up_ms"], 5000)
+        self.assertGreater(heal["took_ms"], 25000)
+        told = f"{heal['caught_up_ms'] / 1000:.3f} s"
+        self.assertIn(f"all had everything after {told}, later writes aside", out)
+        self.assertRegex(self.lab("run", name, "--seeds", "1..2")[0], r"after a heal: \d\.\d+ s")
+
+    def test_a_heal_that_leaves_a_node_behind_has_no_time(self):
+        heal, = self.verdict("nodes 2\nat 5s partition n1 | n2\npublish n1\nat 9s kill n1\nheal\nwait 9s\n", "sim")["heals"]
+        self.assertNotIn("caught_up_ms", heal)
 
     def test_drawn_runs(self):
         self.maxDiff = None

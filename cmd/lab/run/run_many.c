@@ -57,11 +57,11 @@ static void note_figures(struct many *many, const struct played *played)
     const struct figures *figures = &played->figures;
 
     for (size_t i = 0; i < figures->heal_count; i++) {
-        if (!figures->heals[i].agreed ||
-            (many->has_healed && figures->heals[i].took_ms <= many->healed_ms))
+        if (!figures->heals[i].has_caught_up ||
+            (many->has_healed && figures->heals[i].caught_up_ms <= many->healed_ms))
             continue;
         many->has_healed = true;
-        many->healed_ms = figures->heals[i].took_ms;
+        many->healed_ms = figures->heals[i].caught_up_ms;
         many->healed_seed = played->seed;
     }
     if (figures->latencies[LATENCY_ALL].max_ms > many->delivery_ms) {

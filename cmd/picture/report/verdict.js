@@ -1,12 +1,13 @@
 // Shows verdict.json: the headline and the figures.
 
-// How long after each heal all running nodes had everything from before it. The verdict's own
-// figure waits until nothing is on its way, which under load is only when the load ends.
+// How long after each heal the running nodes had everything from before it. Runs before 0.9.0 have
+// no such figure, so it is taken from their events.
 function healsOf(picture, verdict) {
-  const heals = (verdict.heals ?? []).map(({time_ms: time}) => ({time, took: 0}));
-  for (const node of heals.length ? picture.nodes : []) {
+  const heals = (verdict.heals ?? []).map(({time_ms: time, caught_up_ms: took}) => ({time, took: took ?? 0}));
+  const untold = heals.filter((heal, i) => verdict.heals[i].caught_up_ms === undefined);
+  for (const node of untold.length ? picture.nodes : []) {
     let next = 0, complete = 0;
-    for (const heal of heals) {
+    for (const heal of untold) {
       for (; picture.events[next]?.time <= heal.time; next++) complete = Math.max(complete, neededUntil(picture.events[next], node));
       const isDown = node.downs.some(({from, to}) => from <= heal.time && heal.time < to);
       if (!isDown) heal.took = Math.max(heal.took, complete - heal.time);
@@ -15,12 +16,16 @@ function healsOf(picture, verdict) {
   return heals;
 }
 
+function hasHealed({agreed, caught_up_ms: took}) {
+  return agreed || took !== undefined;
+}
+
 // It must not contradict the summary. A node that has ended for good lacks events for ever.
 function lastHealInWords(heals, verdict) {
-  const {time, took} = heals.at(-1), {agreed, took_ms: settled} = verdict.heals.at(-1), start = `Healed at ${seconds(time)}`;
-  if (!agreed) return `${start}, and not all nodes had everything after it.`;
+  const {time, took} = heals.at(-1), last = verdict.heals.at(-1), start = `Healed at ${seconds(time)}`;
+  if (!hasHealed(last)) return `${start}, and not all nodes had everything after it.`;
   if (took === 0) return `${start}; no running node lacked an event.`;
-  return `${start}; ${duration(took < Infinity ? took : settled)} later every running node had caught up.`;
+  return `${start}; ${duration(took < Infinity ? took : last.took_ms)} later every running node had caught up.`;
 }
 
 function neededUntil(event, node) {
@@ -29,7 +34,7 @@ function neededUntil(event, node) {
 
 function headline(title, picture, verdict, heals) {
   const {checks} = verdict, failed = checks.filter(check => !check.passed).length;
-  const lacks = verdict.heals?.at(-1)?.agreed === false, hasWarnings = [verdict.warnings ?? []].flat().length > 0;
+  const lacks = heals.length > 0 && !hasHealed(verdict.heals.at(-1)), hasWarnings = [verdict.warnings ?? []].flat().length > 0;
   const doubt = failed ? '' : lacks ? ', but events are missing' : hasWarnings ? ', with warnings' : '';
   const tone = failed ? 'bad' : doubt ? 'doubtful' : 'ok';
   const outcome = failed ? `${failed} of ${counted(checks.length, 'check')} did not pass`

@@ -29,6 +29,10 @@ struct heal {
     unsigned line;
     bool agreed; /* All nodes had everything before the next partition or cut, or the end. */
     uint64_t took_ms;
+    /* The nodes that ran at the heal got all events from before it, unless they ended for good.
+     * Under load this comes first, because some later event is always on its way. */
+    bool has_caught_up;
+    uint64_t caught_up_ms;
 };
 
 /* How soon nodes have called a peer silent that had ended, and how often one that had not. */

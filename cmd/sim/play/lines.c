@@ -298,6 +298,8 @@ static void add_figures(const struct report *report, struct text *text)
         json_put_flag(text, "agreed", heal->agreed);
         if (heal->agreed)
             json_put_number(text, "took_ms", heal->took_ms);
+        if (heal->has_caught_up)
+            json_put_number(text, "caught_up_ms", heal->caught_up_ms);
         json_close(text);
     }
     json_close_list(text);
