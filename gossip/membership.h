@@ -140,8 +140,12 @@ int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret
 
 /* Makes gossip_run() ask the members what they have: at once, and for a few periods again while
  * they lack an event. Without this call the node learns it from exchanges, which takes a period
- * for each member. From then on, the node also asks after each event of its own, and while the
- * program polls gossip_received_by() or gossip_member_get(). */
+ * for each member. From then on, the node also finds it out after each event, which costs
+ * traffic between far nodes.
+ *
+ * gossip_member_get(), gossip_health(), gossip_member_lacks_since() and the next two calls are
+ * looks, as gossip_peer() is. So a program that polls them needs this call only for quicker
+ * answers. */
 void gossip_members_ask(struct gossip *gossip);
 
 /* Returns how many other members have confirmed that they saved this event. Only those count that

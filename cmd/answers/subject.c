@@ -61,7 +61,7 @@ bool subject_seeks_cluster(const struct subject *subject)
 bool subject_member(const struct subject *subject, size_t index, struct gossip_member *ret_member)
 {
     ret_member->size = sizeof(*ret_member);
-    return gossip_member_get(subject->gossip, index, ret_member) == GOSSIP_OK;
+    return host_member(subject->gossip, index, ret_member) == GOSSIP_OK;
 }
 
 static bool has_left(const struct subject *subject, size_t index)
@@ -305,11 +305,11 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
     int result = host_peer(subject->gossip, index, &shown.peer);
 
     if (result >= 0)
-        result = gossip_member_get(subject->gossip, index, &shown.member);
+        result = host_member(subject->gossip, index, &shown.member);
     if (result >= 0 && member->state == GOSSIP_MEMBER_ACTIVE && member->has) {
         shown.lacks = member->lacks;
         if (member->lacks > 0)
-            result = gossip_member_lacks_since(subject->gossip, index, &shown.lacks_since_ms);
+            result = host_member_lacks_since(subject->gossip, index, &shown.lacks_since_ms);
     }
     if (result < 0)
         return result;
@@ -414,7 +414,7 @@ struct shown_full subject_full(const struct subject *subject)
             "--store-max leaves no room beside values and other files",
             "move other files out of the node's directory, write smaller events, or " RAISE_LIMIT);
     /* Deletes at other nodes come after the puts that do not fit here. */
-    if (gossip_health(subject->gossip, gossip_peer_count(subject->gossip), &health) == GOSSIP_OK &&
+    if (host_health(subject->gossip, gossip_peer_count(subject->gossip), &health) == GOSSIP_OK &&
         health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
         return SHOWN_FULL("the store is at --store-max, values fill it, and more events wait",
                           RAISE_LIMIT ", or delete values at another node and import the rest "

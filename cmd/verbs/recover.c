@@ -160,7 +160,7 @@ static void note_limit(struct recovering *recovering, const struct gossip *gossi
 {
     struct gossip_member member = {.size = sizeof(member)};
 
-    for (size_t i = 0; recovering->has_key && gossip_member_get(gossip, i, &member) >= 0; i++) {
+    for (size_t i = 0; recovering->has_key && host_member(gossip, i, &member) >= 0; i++) {
         if (!member.writes || memcmp(member.key, recovering->key, GOSSIP_KEY_SIZE) != 0)
             continue;
         if (limit_read(member.writes, &recovering->limit) != NULL)

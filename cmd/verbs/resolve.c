@@ -143,9 +143,9 @@ static enum exit_code draw_wait(const struct resolving *resolving, const struct 
 {
     struct gossip_time *time = gossip_system_time();
     struct text status = {0};
-    enum exit_code code =
-        ask(&(struct ask){.method = "GET", .path = "/v1/status", .answer = &status},
-            resolving->line->directory);
+    enum exit_code code = ask(
+        &(struct ask){.method = "GET", .path = "/v1/status", .is_passive = true, .answer = &status},
+        resolving->line->directory);
     char *author = code == EXIT_OK ? json_read_author(status.data, status.size) : NULL;
     size_t size = strcspn(value->dot, ":");
     bool is_own = author && strlen(author) == size && memcmp(author, value->dot, size) == 0;

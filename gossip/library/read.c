@@ -13,6 +13,7 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/progress/receipts.h"
 
 int gossip_event_after(struct gossip *gossip, uint64_t after, struct gossip_event *ret_event)
 {
@@ -336,9 +337,21 @@ int host_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret
     return GOSSIP_OK;
 }
 
+void host_note_look(const struct gossip *gossip)
+{
+    if (check_usable(gossip) >= 0)
+        receipts_note_look(gossip->node, pace_note_look(gossip->node, handle_now_ms(gossip)));
+}
+
+void host_note_look_at(const struct gossip *gossip, size_t index)
+{
+    if (index < gossip->node->peers.count)
+        host_note_look(gossip);
+}
+
 int gossip_peer(const struct gossip *gossip, size_t index, struct gossip_peer *ret_peer)
 {
-    pace_note_observer(gossip->node);
+    host_note_look_at(gossip, index);
     return host_peer(gossip, index, ret_peer);
 }
 

@@ -1,6 +1,6 @@
 /*
  * One `gossip prune` at a shop that keeps its events for a week, and so has not lately asked what
- * the others have. A lab script cannot show this, because its nodes keep asking if it prunes.
+ * the others have. Nobody looks at its peers before, as the lab does where it knows the time.
  */
 #include "tests/support/story.h"
 

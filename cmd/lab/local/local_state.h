@@ -83,6 +83,7 @@ struct local_node {
     char certified[SCRIPT_NAME_MAX + 1]; /* In its certificate; a clone has its original's. */
     pid_t pid;                           /* 0: it does not run. */
     bool is_paused;
+    bool is_old;           /* Its process has refused the argument passive. */
     bool is_double;        /* It has ended with EXIT_CONFIGURATION. */
     bool is_stale;         /* The node has not been told its present links. */
     bool is_fence_stale;   /* The network has not been told them. */
@@ -176,6 +177,10 @@ bool local_read_watch(struct local *local, unsigned number);
 bool local_ask(struct local *local, unsigned number, const char *method, const char *target,
                const struct text *body, struct text *ret_answer);
 
+/* The same for a GET of the lab's own, which must cause no datagrams. */
+bool local_sample(struct local *local, unsigned number, const char *target,
+                  struct text *ret_answer);
+
 /* As read_values() of a stage. */
 bool local_get(struct local *local, struct reading *reading);
 
@@ -196,6 +201,7 @@ bool local_order(struct stage *stage, enum statement_kind kind, unsigned number,
 bool local_verb(struct stage *stage, enum statement_kind kind, unsigned number);
 bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights,
                   const struct write_limit *limit);
+bool local_look_at_peers(struct stage *stage, unsigned number);
 bool local_read_state(struct stage *stage, unsigned number);
 bool local_read_members(struct stage *stage, unsigned number);
 

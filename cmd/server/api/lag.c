@@ -318,7 +318,7 @@ static void judge_self(const struct subject *subject, struct lag *lag)
 static int judge(const struct lags *lags, struct lag_update *update, size_t index, struct lag *lag)
 {
     struct gossip_member member = {.size = sizeof(member)};
-    int error = gossip_member_get(update->subject->gossip, index, &member);
+    int error = host_member(update->subject->gossip, index, &member);
     enum shown_state state = health_state(update->subject, index);
 
     if (error < 0)

@@ -133,7 +133,7 @@ void api_handle_live(struct api *api, const struct subject *subject,
     size_t limit = (size_t)least(api_number(request, "limit", RECENT_KEPT), RECENT_KEPT);
     int error;
 
-    host_note_observer(api->options.gossip);
+    host_note_look(api->options.gossip);
     if (api_is_set(request, "full")) { /* Readers share one answer, with its names. */
         api_answer_error(response, 400, EXIT_USAGE, "this path has no full names",
                          "leave out full=1: each author comes with its id");

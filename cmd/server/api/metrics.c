@@ -393,7 +393,7 @@ void api_handle_metrics(struct api *api, struct api_response *response)
         api_answer_failure(response, api->failed < 0 ? api->failed : GOSSIP_ERR_NOMEM);
         return;
     }
-    host_note_observer(api->options.gossip);
+    host_note_look(api->options.gossip);
     add_all(api, &subject, &all, &response->body);
     api_answer_as(response, EXPOSITION_TYPE);
 }

@@ -13,17 +13,16 @@ enum { NAMED_MAX = 3 };
 /* The members among the receipts of which only a neighbour has told. */
 static uint64_t count_indirect(const struct subject *subject, const struct api_wait *wait)
 {
-    int count = gossip_received_by(subject->gossip, wait->dot);
+    int count = host_count_receipts(subject->gossip, wait->dot, false);
 
     return count < 0 ? 0
-                     : (uint64_t)(count - gossip_received_directly_by(subject->gossip, wait->dot));
+                     : (uint64_t)(count - host_count_receipts(subject->gossip, wait->dot, true));
 }
 
 /* An event that has not arrived here, or no longer counts, has no receipts. */
 static uint64_t count_receipts(const struct subject *subject, const struct api_wait *wait)
 {
-    int count = (wait->is_direct ? gossip_received_directly_by
-                                 : gossip_received_by)(subject->gossip, wait->dot);
+    int count = host_await_receipts(subject->gossip, wait->dot, wait->is_direct);
 
     return count < 0 ? 0 : (uint64_t)count;
 }
@@ -95,7 +94,7 @@ bool api_await_received(const struct subject *subject, const struct api_request 
     }
     if (!api_read_dot(subject, dot, &wait->dot, response))
         return false;
-    if (gossip_received_by(subject->gossip, wait->dot) < 0) {
+    if (host_count_receipts(subject->gossip, wait->dot, false) < 0) {
         api_answer_absent(subject, wait->dot, response);
         return false;
     }

@@ -223,7 +223,7 @@ static bool is_taken(struct admission *admission)
     const struct invite_request *request = &admission->request;
     struct gossip_member member = {.size = sizeof(member)};
 
-    for (size_t i = 0; gossip_member_get(admission->gossip, i, &member) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_member(admission->gossip, i, &member) == GOSSIP_OK; i++) {
         bool is_old = request->has_old_key && !member.is_self &&
                       memcmp(member.key, request->old_key, GOSSIP_KEY_SIZE) == 0;
         int error;

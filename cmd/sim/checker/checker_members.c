@@ -391,7 +391,7 @@ void checker_ask_members(struct checker *checker, unsigned number, struct gossip
 
     for (uint32_t i = 0; i < checker->nodes[number].number_count; i++)
         check_received(checker, number, gossip, i);
-    for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
+    for (size_t i = 0; host_member(gossip, i, &member) == GOSSIP_OK; i++) {
         checker->stats.checks++;
         checker_check_limit(checker, number, &member);
         if (member.state != GOSSIP_MEMBER_EVICTED &&

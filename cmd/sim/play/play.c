@@ -9,6 +9,7 @@
 #include "cmd/sim/judge/judge.h"
 #include "cmd/base/allocate.h"
 #include "cmd/sim/play/play_state.h"
+#include "gossip/base/least.h"
 
 uint64_t play_now(const struct play *play)
 {
@@ -168,18 +169,6 @@ void play_note(struct play *play, const struct statement *statement)
 
 /* ---- Time. ---- */
 
-static uint64_t next_due(const struct play *play, const struct repeated *repeated)
-{
-    const struct statement *statement = &play->script->statements[repeated->index];
-    uint64_t due;
-
-    if (statement->kind == STATEMENT_LOAD)
-        due = repeated->began_ms + repeated->count * statement->time_ms / statement->number;
-    else
-        due = repeated->began_ms + repeated->count * statement->every_ms;
-    return due <= repeated->until_ms ? due : UINT64_MAX;
-}
-
 static bool comes_back(const struct play *play, unsigned node, uint64_t end_ms,
                        uint64_t script_end_ms)
 {
@@ -195,7 +184,7 @@ static bool comes_back(const struct play *play, unsigned node, uint64_t end_ms,
 
         if ((statement->kind == STATEMENT_START || statement->kind == STATEMENT_RESUME) &&
             node_set_has(&statement->nodes, node) && play_fits(play, statement, node) &&
-            next_due(play, &play->repeated[i]) < script_end_ms)
+            play_next_due(play, &play->repeated[i]) < script_end_ms)
             return true;
     }
     return false;
@@ -219,8 +208,8 @@ void play_note_check(struct play *play, const struct statement *statement)
     bool has_passed = play->outcome->checks[play->outcome->count - 1].passed;
 
     for (size_t i = 0; i < play->repeated_count; i++)
-        is_early = is_early ||
-                   (play->repeated[i].is_fresh && next_due(play, &play->repeated[i]) != UINT64_MAX);
+        is_early = is_early || (play->repeated[i].is_fresh &&
+                                play_next_due(play, &play->repeated[i]) != UINT64_MAX);
     for (unsigned i = 0; i < play->script->node_count; i++) {
         is_down = is_down || (node_set_has(&statement->others, i) && !play_runs(play, i));
         is_alone = is_alone || judge_lacks_hearer(play->stage->journal, statement, i);
@@ -252,6 +241,13 @@ static void tell_left_out(struct play *play, struct repeated *repeated)
     repeated->is_told = true;
 }
 
+/* Samples are rare after the first day, and the looks before a prune come with them. */
+static void sample_in_time_for_looks(struct play *play)
+{
+    if (play->sample_ms > play_now(play) + SAMPLE_MS)
+        play->sample_ms = least(play->sample_ms, play_looks_due_ms(play));
+}
+
 static void do_due(struct play *play)
 {
     play_end_faults(play, 0);
@@ -259,14 +255,14 @@ static void do_due(struct play *play)
         struct repeated *repeated = &play->repeated[i];
         const struct statement *statement = &play->script->statements[repeated->index];
 
-        while (next_due(play, repeated) <= play_now(play) && !play->failed) {
-            play_end_faults(play, next_due(play, repeated));
-            if (play_now(play) - next_due(play, repeated) >= LATE_MS)
+        while (play_next_due(play, repeated) <= play_now(play) && !play->failed) {
+            play_end_faults(play, play_next_due(play, repeated));
+            if (play_now(play) - play_next_due(play, repeated) >= LATE_MS)
                 play_omit(play, OMISSION_LATE, statement->line);
             if (statement->kind == STATEMENT_LOAD) {
                 play_publish_in_turn(play, repeated);
             } else {
-                play_perform(play, repeated->index, next_due(play, repeated));
+                play_perform(play, repeated->index, play_next_due(play, repeated));
                 tell_left_out(play, repeated);
             }
             repeated->count++;
@@ -275,8 +271,10 @@ static void do_due(struct play *play)
     if (play_now(play) >= play->sample_ms && !play->failed) {
         play_require(play, 0, play->stage->ops->read_clocks(play->stage));
         play_require(play, 0, play->stage->ops->count_traffic(play->stage));
+        play_require(play, 0, play_look_before_prunes(play));
         play->sample_ms =
             play_now(play) + (play_now(play) <= SCRIPT_DAY_MS ? SAMPLE_MS : LATE_SAMPLE_MS);
+        sample_in_time_for_looks(play);
     }
 }
 
@@ -285,8 +283,8 @@ static void pass(struct play *play, uint64_t until_ms)
     uint64_t due = play->sample_ms < until_ms ? play->sample_ms : until_ms;
 
     for (size_t i = 0; i < play->repeated_count; i++)
-        if (next_due(play, &play->repeated[i]) < due)
-            due = next_due(play, &play->repeated[i]);
+        if (play_next_due(play, &play->repeated[i]) < due)
+            due = play_next_due(play, &play->repeated[i]);
     for (size_t i = 0; i < play->ending_count; i++)
         if (play->endings[i].due_ms < due)
             due = play->endings[i].due_ms;
@@ -297,6 +295,7 @@ static void pass(struct play *play, uint64_t until_ms)
 
 static void wait_until(struct play *play, uint64_t until_ms)
 {
+    sample_in_time_for_looks(play);
     do_due(play); /* The last statement may have taken so long that repeated ones are due. */
     while (play_now(play) < until_ms && !play->failed)
         pass(play, until_ms);
@@ -368,7 +367,7 @@ static void sum_up_omissions(struct play *play)
     struct journal *journal = play->stage->journal;
 
     for (size_t i = 0; i < play->repeated_count; i++)
-        for (struct repeated *left = &play->repeated[i]; next_due(play, left) != UINT64_MAX;
+        for (struct repeated *left = &play->repeated[i]; play_next_due(play, left) != UINT64_MAX;
              left->count++)
             play_omit(play, OMISSION_LEFT_OUT, play->script->statements[left->index].line);
     for (unsigned i = 0; i < journal->node_count; i++) {
@@ -429,7 +428,8 @@ struct play *play_begin(const struct script *script, uint64_t seed, struct stage
     struct splitmix lots = {~seed}; /* Other numbers than those of the stage. */
 
     *ret_outcome = (struct outcome){0};
-    *play = (struct play){.script = script, .stage = stage, .outcome = ret_outcome};
+    *play = (struct play){
+        .script = script, .stage = stage, .outcome = ret_outcome, .ahead.index = SIZE_MAX};
     play->wiring = wiring_create(script);
     for (size_t i = 0; i < STATEMENTS; i++) {
         play->lots[i] = splitmix_split(&lots);
@@ -558,14 +558,16 @@ void play_end(struct play *play)
 }
 
 /* Returns the script's time afterwards. */
-static uint64_t wait_for(struct play *play, const struct statement *statement)
+static uint64_t wait_for(struct play *play, size_t index)
 {
+    const struct statement *statement = &play->script->statements[index];
     uint64_t at_ms = statement->at_ms + (statement->is_relative ? play_now(play) : 0);
 
     if (statement->is_time_drawn)
         at_ms -= splitmix_between(&play->lots[statement->kind], 0, statement->at_ms);
     if (!statement->is_relative && at_ms >= play_now(play))
         play->for_return = (struct delay){0}; /* The run is on time again. */
+    play->ahead = (struct ahead){index, at_ms, .is_known = true, .is_timed = true};
     wait_until(play, at_ms);
     if (!statement->is_relative)
         play_end_faults(play, at_ms);
@@ -587,8 +589,10 @@ void play_from(struct play *play, size_t first)
         if (!is_early(statement))
             play_start(play);
         if (statement->is_at)
-            script_ms = wait_for(play, statement);
+            script_ms = wait_for(play, i);
         began_ms = play_now(play);
+        play->ahead =
+            play_ahead_after((struct ahead){i + 1, began_ms, .is_known = true}, statement);
         carry_out(play, i, script_ms);
         while (play_is_waiting(play))
             play_pass(play, UINT64_MAX);
@@ -602,6 +606,7 @@ void play_from(struct play *play, size_t first)
         if (statement->kind == STATEMENT_WAIT)
             script_ms += statement->time_ms;
     }
+    play->ahead.index = SIZE_MAX;
     play->late_ms = play_now(play) - script_ms;
     play_start(play);
 }

@@ -1,29 +1,10 @@
-/* Carries out prune, leave, invite, and the orders that one member gives about others. */
+/* Carries out leave, invite, and the orders that one member gives about others. */
 #include "cmd/sim/play/play_state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { RECEIPTS_MS = 1000 };
-
-/* A repeated statement does not wait for receipts: they are there at its next turn. */
-bool play_prune(struct play *play, const struct statement *statement, unsigned node)
-{
-    struct stage *stage = play->stage;
-    const struct gossip_retention rules = {
-        .size = sizeof(rules), .keep_ms = statement->time_ms, .keep_events = statement->number};
-    struct stage_pruned pruned = {.why = "failed"};
-    char line[96];
-
-    stage->journal->may_have_floors = true;
-    if (!stage->ops->prune(stage, node, &rules, statement->every_ms > 0 ? 0 : RECEIPTS_MS, &pruned))
-        return false;
-    snprintf(line, sizeof(line), "pruned %" PRIu64 " events; kept: %s", pruned.events, pruned.why);
-    journal_notice(stage->journal, play_now(play), node, line);
-    return true;
-}
 
 bool play_order(struct play *play, const struct statement *statement, unsigned node)
 {

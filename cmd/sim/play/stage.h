@@ -118,10 +118,13 @@ struct stage_ops {
     bool (*invite)(struct stage *stage, unsigned node, unsigned by, unsigned rights,
                    const struct write_limit *limit);
 
-    /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
-     * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */
+    /* The node that acts must run. prune() has one rule at most, waits as `gossip prune` does with
+     * this timeout, adds to *pruned, and leaves its why alone if the node fails. look_at_peers() is
+     * a user's `gossip peers`; no other question to a node may count as a look. leave() asks like
+     * publish(). */
     bool (*prune)(struct stage *stage, unsigned node, const struct gossip_retention *rules,
                   uint32_t patience_ms, struct stage_pruned *pruned);
+    bool (*look_at_peers)(struct stage *stage, unsigned node);
     bool (*leave)(struct stage *stage, unsigned node);
     bool (*order)(struct stage *stage, enum statement_kind kind, unsigned node,
                   unsigned by); /* See TRAIT_ORDER. */

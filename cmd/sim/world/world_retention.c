@@ -94,6 +94,16 @@ void world_ask_members(struct world *world, unsigned number)
     world_wake(world, node);
 }
 
+void world_look(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+
+    if (node->state != WORLD_UP)
+        return;
+    host_note_look(node->gossip);
+    world_wake(world, node);
+}
+
 bool world_take_floor(struct world *world, unsigned giver, unsigned number)
 {
     struct world_node *node = &world->nodes[number];

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "gossip/library/handle.h"
-#include "gossip/membership.h"
+#include "gossip/library/host.h"
 
 /* The limit for each share (the program, or one socket). It bounds the work, since each run looks
  * at all that wait. */
@@ -53,7 +53,7 @@ void unconfirmed_settle(struct gossip *gossip, bool gives_up)
     gossip->unconfirmed.first = NULL;
     while (next != NULL) {
         struct publication *publication = next;
-        int count = gossip_received_by(gossip, publication->result.dot);
+        int count = host_await_receipts(gossip, publication->result.dot, false);
         bool is_confirmed = count > 0 && (uint64_t)count >= publication->received_by;
 
         next = publication->next;
