@@ -145,12 +145,22 @@ class FiguresTest(labs.LabTest):
         self.assertLess(heal["caught_up_ms"], 5000)
         self.assertGreater(heal["took_ms"], 25000)
         told = f"{heal['caught_up_ms'] / 1000:.3f} s"
-        self.assertIn(f"all had everything after {told}, later writes aside", out)
+        self.assertIn(f"all had the earlier events after {told}", out)
         self.assertRegex(self.lab("run", name, "--seeds", "1..2")[0], r"after a heal: \d\.\d+ s")
 
     def test_a_heal_that_leaves_a_node_behind_has_no_time(self):
         heal, = self.verdict("nodes 2\nat 5s partition n1 | n2\npublish n1\nat 9s kill n1\nheal\nwait 9s\n", "sim")["heals"]
         self.assertNotIn("caught_up_ms", heal)
+
+    def test_a_node_that_starts_after_the_heal_and_stays_behind_counts(self):
+        heal, = self.verdict("nodes 3\nat 5s partition n1 | n2 | n3\npublish n1\nkill n3\nlink n3 <-> * loss 100%\n"
+                             "at 8s heal\nstart n3\nwait 20s\n", "sim")["heals"]
+        self.assertNotIn("caught_up_ms", heal)
+
+    def test_a_node_that_ends_has_been_behind_until_then(self):
+        heal, = self.verdict("nodes 2\nlink latency 500ms\nat 9s partition n1 | n2\npublish n1\nat 20s heal\n"
+                             "at 20100ms kill n2\nwait 9s\n", "sim")["heals"]
+        self.assertEqual(heal["caught_up_ms"], 100)
 
     def test_drawn_runs(self):
         self.maxDiff = None

@@ -14,8 +14,8 @@ HEADS = ["", "link latency 40ms", "keep 7d\naccess n2..n4 lte", "access n2..n4 2
 OLD_WORDS = ["publish {a}", "publish {a} 3 of 2KiB", 'put {a} "k" "{b}"', "kill {a} for 9s", "partition {a} | * for 20s",
              "expect converged within 8s", "expect events {a} >= 1"]
 LATER_WORDS = ["prune {a}", "prune * keep 2", "every 20s for 1m prune {a}", "expect healthy within 3s",
-               "expect member {a} alive within 2s", 'put {a} "t" "v" ttl 30s', "pause {a} for 5s", "config {a} keep = 1m",
-               "access {a} adsl for 30s", 'put {a} "r" "v" received-by 1', "expect sent {a} >= 1"]
+               "expect member {a} alive within 2s", 'put {a} "t" "v" ttl 30s', "pause {a} for 5s", "config {a} keep = 1min",
+               "access {a} lte for 30s", 'put {a} "r" "v" received-by 1', "expect sent {a} >= 1"]
 
 
 def draw(chance):
@@ -47,6 +47,12 @@ class PastTest(labs.LabTest):
             with self.subTest(seed=seed):
                 self.assertGreater(len(whole), 300)
                 self.assertEqual(next((pair for pair in zip(whole, cut) if pair[0] != pair[1]), len(whole)), len(cut))
+
+    def test_a_wait_for_copies_hides_the_time_of_a_prune(self):
+        head = "nodes 4\nkeep 7d\nlink latency 40ms\nat 6m every 7s for 50s publish n2\nat 400s kill n4\n"
+        plain, pruned = ([each for each in self.trace(head + "at 7m publish n1 received-by 3\n" + last, [], 1)
+                          if each["time_ms"] < 430000] for last in ("", "prune n1\n"))
+        self.assertEqual(plain, pruned)
 
 
 if __name__ == "__main__":

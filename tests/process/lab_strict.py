@@ -18,7 +18,7 @@ from labs import DAMAGED, NO, OK
 
 STRICT = "the script checks all that it does (--strict)"
 EARLY, WRITES, CHANGES, NODES = "did not wait for", "no check of its writes", "other changes", "left out"
-LOSSY = "nodes 3\nexchange off\nlink loss 5%\nat 5s load 10/s for 20s\nexpect converged within 1m\nexpect no-loss\n"
+LAX = "nodes 3\nexchange off\nat 5s load 10/s for 20s\nexpect converged within 1m\nexpect no-loss\n"
 AGREE = "expect converged within 1m"
 
 # A sound script, then changes that each give it one fault, and what --strict says of that.
@@ -76,9 +76,9 @@ class StrictTest(labs.LabTest):
         self.assertRegex(" ".join(verdict["checks"][-1]["witness"]), "line 2: .* at 14.000 s .*`wait TIME`")
 
     def test_shrink_says_why_it_leaves_a_lax_script_whole(self):
-        out = self.lab("run", self.write(LOSSY), "--strict", "--shrink", code=NO)[0]
+        out = self.lab("run", self.write(LAX), "--strict", "--shrink", code=NO)[0]
         self.assertIn("# Only --strict fails it", out)
-        out = self.lab("run", self.write(LOSSY + "expect events n1 999\n"), "--strict", "--shrink", code=NO)[0]
+        out = self.lab("run", self.write(LAX + "expect events n1 999\n"), "--strict", "--shrink", code=NO)[0]
         self.assertIn("# The least of it", out)
 
     def test_wait_by_hand_is_no_pause(self):
@@ -90,8 +90,8 @@ class StrictTest(labs.LabTest):
             self.lab("down")
 
     def test_every_output_shows_the_failure(self):
-        name = self.write(LOSSY)
-        self.assertRegex(self.lab("check", name)[0], "warning: the check in line 5 .* --strict")
+        name = self.write(LAX)
+        self.assertRegex(self.lab("check", name)[0], "warning: the check in line 4 .* --strict")
         for options in (), ("--seeds", "1..2"), ("--plot", "rounds"), (name,), ("--shrink",):
             out = self.lab("run", name, "--strict", *options, code=NO)[0]
             self.assertIn("FAILED  " + STRICT, out)
@@ -101,7 +101,7 @@ class StrictTest(labs.LabTest):
         self.assertFalse(json.loads(self.read("verdict.json"))["passed"])
         self.assertEqual(self.rows(name, "--strict", "--csv", code=NO)[0]["passed"], "false")
         self.assertEqual(self.rows(name, "--csv")[0]["passed"], "true")
-        self.assertNotIn("warning", self.lab("check", self.write(LOSSY.replace("expect", "wait 20s\nexpect", 1)))[0])
+        self.assertNotIn("warning", self.lab("check", self.write(LAX.replace("expect", "wait 20s\nexpect", 1)))[0])
 
     def test_the_ready_scripts_and_that_of_the_reference_are_strict(self):
         page = Path(labs.EXAMPLES, "../../docs/reference/lab.md").read_text(encoding="utf-8")

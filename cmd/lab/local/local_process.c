@@ -28,7 +28,6 @@ bool local_see_end(struct local *local, unsigned number, unsigned line, int code
 
     local_end_group(local, node->pid, 0);
     node->pid = 0;
-    node->is_old = false;
     is_good = local_read_watch(local, number);
     if (node->watch >= 0)
         close(node->watch);

@@ -83,7 +83,6 @@ struct local_node {
     char certified[SCRIPT_NAME_MAX + 1]; /* In its certificate; a clone has its original's. */
     pid_t pid;                           /* 0: it does not run. */
     bool is_paused;
-    bool is_old;           /* Its process has refused the argument passive. */
     bool is_double;        /* It has ended with EXIT_CONFIGURATION. */
     bool is_stale;         /* The node has not been told its present links. */
     bool is_fence_stale;   /* The network has not been told them. */

@@ -78,10 +78,10 @@ struct ahead play_ahead_after(struct ahead ahead, const struct statement *statem
     ahead.is_timed = false;
     if (statement->kind == STATEMENT_WAIT)
         ahead.ms += statement->time_ms;
-    if (statement->kind == STATEMENT_EXPECT) {
-        ahead.ms += statement->stays_ms;
-        ahead.is_known = ahead.is_known && !statement->is_within;
-    }
+    ahead.ms += statement->stays_ms;
+    if (statement->is_within || (statement->every_ms == 0 &&
+                                 (statement->received_by > 0 || statement->kind == STATEMENT_RUN)))
+        ahead.is_known = false;
     return ahead;
 }
 
