@@ -116,6 +116,22 @@ static void test_patience(void **state)
     assert_in_range(peer_patience(&peer), 200, 210);
 }
 
+/* The shortest round trip follows a route that has become longer, but not a passing queue. */
+static void test_shortest_trip_ages(void **state)
+{
+    struct peer peer = {.rtt_ms = 100, .near_ms = 100, .least_ms = 100};
+    uint64_t now_ms = 0;
+
+    (void)state;
+    for (; now_ms < 600000; now_ms += 1000) {
+        peers_note_answer(NULL, &peer, now_ms, now_ms + (now_ms % 50000 == 0 ? 3 : 60));
+        assert_int_equal(peer.least_ms, 3);
+    }
+    for (; now_ms < 730000; now_ms += 1000)
+        peers_note_answer(NULL, &peer, now_ms, now_ms + 60);
+    assert_int_equal(peer.least_ms, 60);
+}
+
 /* A thousand peers are found by node id and by key, those that are not there are not, and what is
  * due for one is found among all. */
 static void test_found(void **state)
@@ -196,7 +212,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_full_table), cmocka_unit_test(test_configure),
         cmocka_unit_test(test_patience),   cmocka_unit_test(test_found),
-        cmocka_unit_test(test_firewall),
+        cmocka_unit_test(test_firewall),   cmocka_unit_test(test_shortest_trip_ages),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
