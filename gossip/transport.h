@@ -92,7 +92,8 @@ void gossip_transport_close(struct gossip_transport *transport);
  * address, the call waits for it for some seconds. On failure ret_explanation (unless NULL) tells
  * in one line what is wrong and what to do next. INVALID (not an address), NOT_FOUND (the name has
  * no address, or none of this machine), IN_USE (port taken), PERMISSION (the port is reserved), IO,
- * NOMEM. *ret_transport is the caller's to close.
+ * NOMEM. *ret_transport is the caller's to close. While an address answers no greeting, the
+ * transport now and then tries it from a further socket, of which at most eight are open.
  */
 int gossip_udp_open(const char *listen, char *ret_explanation, size_t size,
                     struct gossip_transport **ret_transport);

@@ -25,4 +25,9 @@ int bind_sockets(const struct transport_system *system, const struct gossip_addr
                  size_t count, struct explanation *explanation, struct bound_socket *ret_sockets,
                  size_t *ret_count);
 
+/* Opens a socket at the IP address of local and at a port that the system chooses, which exchanges
+ * datagrams only with peer. Never waits. Returns false if the system refuses. */
+bool bind_spare(const struct gossip_address *local, const struct gossip_address *peer,
+                struct bound_socket *ret_socket);
+
 #endif

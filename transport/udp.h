@@ -14,4 +14,12 @@ int udp_resolve(const struct transport_system *system, const char *text,
                 struct gossip_address *ret_addresses, size_t capacity, char *ret_explanation,
                 size_t size);
 
+/* It is told of each datagram that the system refuses to send, with the errno. It must not call the
+ * transport. All zero: there is none. */
+struct udp_onlooker {
+    void (*note_refusal)(void *context, const struct gossip_address *address, int failure);
+    void *context;
+};
+void udp_set_onlooker(struct gossip_transport *transport, struct udp_onlooker onlooker);
+
 #endif

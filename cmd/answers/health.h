@@ -40,6 +40,12 @@ extern const struct state_word state_words[SHOWN_STATES];
 
 enum shown_state health_state(const struct subject *subject, size_t index);
 
+/* If this machine itself keeps datagrams from these addresses, adds that cause to ret_text, and
+ * returns the step. Otherwise NULL. */
+const char *health_explain_obstacle(const struct subject *subject,
+                                    const struct gossip_address *addresses, size_t count,
+                                    struct text *ret_text);
+
 /* False if the member takes no part. health_of_self() leaves all zero after a failure. */
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health);
 struct gossip_health health_of_self(const struct subject *subject);

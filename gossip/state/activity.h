@@ -15,13 +15,16 @@ enum activity_kind {
     ACTIVITY_PULL,
     ACTIVITY_SAVE, /* A commit has raised the clock. */
     ACTIVITY_REFUSAL,
+    ACTIVITY_GREETING, /* Its outcome is "hello" or "welcome". */
+    ACTIVITY_UNSENT,   /* The server adds these: the system has refused to send. */
 };
 
 struct activity {
     enum activity_kind kind;
     uint32_t peer;
     const char *outcome;           /* A constant word. Of a refusal: the verdict's name. */
-    struct gossip_address address; /* Of a refusal. */
+    struct gossip_address address; /* Of the last three kinds. */
+    int failure;                   /* The errno of a datagram that is unsent. */
     size_t records;                /* That a pull asks for. */
     size_t count;                  /* Of the ranges, also those that had no room. */
     struct activity_range {

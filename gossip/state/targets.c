@@ -29,11 +29,25 @@ static struct target *targets_hopeless(struct peers *peers)
     return hopeless;
 }
 
+/* A member that has left needs no greeting, so its address only stays while there is room. */
+static bool drop_departed(struct peers *peers)
+{
+    for (struct target *target = peers->targets; target < peers->targets + peers->target_count;
+         target++) {
+        if (target_rests(peers, target) && !target->configured &&
+            peers->items[target->peer]->has_left) {
+            targets_remove(peers, target);
+            return true;
+        }
+    }
+    return false;
+}
+
 void targets_make_room(struct peers *peers)
 {
     struct target *target = NULL;
 
-    if (peers->target_count == TARGETS_MAX)
+    if (peers->target_count == TARGETS_MAX && !drop_departed(peers))
         target = targets_hopeless(peers);
     if (target != NULL)
         targets_remove(peers, target);
@@ -62,7 +76,7 @@ int targets_add(struct peers *peers, const struct gossip_address *address, uint3
         *ret_target = target;
         return GOSSIP_OK;
     }
-    if (peers->target_count == TARGETS_MAX)
+    if (peers->target_count == TARGETS_MAX && !drop_departed(peers))
         return GOSSIP_ERR_LIMIT;
     if (targets_reserve(peers, peers->target_count + 1) < 0)
         return GOSSIP_ERR_NOMEM;

@@ -175,6 +175,40 @@ GUARD(members_whose_saved_addresses_are_confirmed_take_turns)
     }
 }
 
+static void add_saved(uint32_t count, bool have_left)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        struct certificate certificate = {.key = {0, (uint8_t)(i >> 8), (uint8_t)i},
+                                          .node = {1, (uint8_t)(i >> 8), (uint8_t)i}};
+        uint32_t number;
+
+        OK(peers_add(&n1->peers, &certificate, &number));
+        n1->peers.items[number]->saved =
+            (struct gossip_address){.ip = {0xfd}, .port = (uint16_t)(i + 1)};
+        n1->peers.items[number]->has_left = have_left;
+    }
+}
+
+GUARD(former_members_take_no_place_from_present_ones)
+{
+    for (int have_left = 0; is_case(have_left, 2); have_left++) {
+        halt(2);
+        n1->peers.target_count = 0;
+        add_saved(TARGETS_MAX + 9, have_left);
+        OK(dialer_add_saved(n1));
+        assert_int_equal(n1->peers.target_count, have_left ? 1 : TARGETS_MAX);
+        assert_int_equal(n1->dialer.left_out, have_left ? 0 : 10);
+    }
+    /* One leaves while the node runs. */
+    halt(2);
+    add_saved(TARGETS_MAX, false);
+    OK(dialer_add_saved(n1));
+    assert_int_equal(dialer_try(n1, NO_PEER, &(struct gossip_address){.port = 9}),
+                     GOSSIP_ERR_LIMIT);
+    n1->peers.items[1]->has_left = true;
+    OK(dialer_try(n1, NO_PEER, &(struct gossip_address){.port = 9}));
+}
+
 GUARD(full_table_of_addresses_does_not_stop_the_node)
 {
     struct gossip_address address = {.ip = {0xfd}};
@@ -325,6 +359,7 @@ int main(void)
         GUARD_TEST(hellos_try_the_secret_before_the_oldest),
         GUARD_TEST(new_member_is_sought_until_an_address_is_told),
         GUARD_TEST(members_whose_saved_addresses_are_confirmed_take_turns),
+        GUARD_TEST(former_members_take_no_place_from_present_ones),
         GUARD_TEST(full_table_of_addresses_does_not_stop_the_node),
         GUARD_TEST(addresses_of_many_members_fit_a_datagram),
         GUARD_TEST(hearsay_is_not_passed_on),

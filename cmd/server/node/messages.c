@@ -44,6 +44,8 @@ static const struct message_row messages[MESSAGES] = {
                                  BIT(JOIN) | BIT(REASON) | BIT(NEXT), 0},
     [MESSAGE_JOIN_UNANSWERED] = {"join-unanswered", LEVEL_WARN, &many,
                                  BIT(JOIN) | BIT(REASON) | BIT(NEXT), 0},
+    [MESSAGE_ADDRESSES_LEFT_OUT] = {"addresses-left-out", LEVEL_WARN, &few, BIT(COUNT) | BIT(NEXT),
+                                    0},
     [MESSAGE_ADVERTISE_IGNORED] = {"advertise-ignored", LEVEL_WARN, &all, BIT(ADDRESS) | BIT(NEXT),
                                    0},
     [MESSAGE_ADVERTISE_UNRESOLVED] = {"advertise-unresolved", LEVEL_WARN, &many,
@@ -108,6 +110,8 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_CLOCK_SAVED] = {"clock-saved", LEVEL_INFO, &many, BIT(RAISED), BIT(CLOCK)},
     [MESSAGE_DATAGRAM_REFUSED] = {"datagram-refused", LEVEL_INFO, &few, BIT(ADDRESS) | BIT(REASON),
                                   0},
+    [MESSAGE_GREETING] = {"greeting", LEVEL_INFO, &few, BIT(ADDRESS) | BIT(KIND), 0},
+    [MESSAGE_SEND_REFUSED] = {"send-refused", LEVEL_INFO, &few, BIT(ADDRESS) | BIT(REASON), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
     [MESSAGE_LINES_LOST] = {"lines-lost", LEVEL_WARN, &all, BIT(KIND) | BIT(COUNT), 0},
 };

@@ -50,9 +50,14 @@ int surroundings_open(struct surroundings **ret_around)
 
     if (machine) {
         *ret_around = &machine->base;
-        machine->base = (struct surroundings){
-            gossip_system_time(), epoll_create1(EPOLL_CLOEXEC), ask, take, await, has_moved,
-            address_list_own};
+        machine->base = (struct surroundings){gossip_system_time(),
+                                              epoll_create1(EPOLL_CLOEXEC),
+                                              ask,
+                                              take,
+                                              await,
+                                              has_moved,
+                                              address_list_own,
+                                              obstacle_find};
         own_addresses_open(&machine->own);
         error = machine->base.poll_fd < 0 ? GOSSIP_ERR_IO : resolver_open(&machine->resolver);
     }

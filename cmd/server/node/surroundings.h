@@ -5,6 +5,7 @@
 #ifndef CMD_SURROUNDINGS_H
 #define CMD_SURROUNDINGS_H
 
+#include "cmd/base/obstacle.h"
 #include "cmd/base/resolver.h"
 #include "gossip/gossip.h"
 
@@ -23,6 +24,10 @@ struct surroundings {
     /* As address_list_own(). */
     size_t (*list_own)(const struct gossip_address *bound, struct gossip_address *ret_addresses,
                        size_t capacity);
+
+    /* As obstacle_find(); NULL: the machine has none. */
+    const struct obstacle *(*find_obstacle)(const struct gossip_address *bound,
+                                            const struct gossip_address *addresses, size_t count);
 };
 
 /* Prints an error: NOMEM, IO. Close *ret_around in either case; NULL is allowed. */

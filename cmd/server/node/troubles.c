@@ -103,6 +103,21 @@ static void look_at_node(struct troubles *troubles, const struct subject *subjec
     }
 }
 
+/* It tells again only when the number has doubled. */
+static void look_at_addresses(struct troubles *troubles, const struct subject *subject,
+                              struct log *log)
+{
+    uint64_t count = host_count_left_out(subject->gossip);
+
+    if (count <= 2 * troubles->left_out)
+        return;
+    troubles->left_out = count;
+    log_begin(log, MESSAGE_ADDRESSES_LEFT_OUT);
+    log_add_number(log, FIELD_COUNT, count);
+    log_add(log, FIELD_NEXT, "if members are gone for good, remove them with `gossip remove`");
+    log_end(log);
+}
+
 /* Alarms have no order, so a new one makes the log show the first few again. */
 static void look_at_alarms(struct troubles *troubles, const struct subject *subject,
                            struct log *log)
@@ -150,6 +165,7 @@ void troubles_run(struct troubles *troubles, struct subject subject, struct goss
         troubles->capacity = count + 1;
     }
     look_at_node(troubles, &subject, log);
+    look_at_addresses(troubles, &subject, log);
     look(troubles, &subject, count, troubles->told, log);
     troubles->is_pending = false;
     for (size_t i = 0; i < count; i++)

@@ -7,14 +7,16 @@
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
 #include "gossip/library/host.h"
+#include "transport/udp.h"
 
 enum {
-    ACTIVITIES_MAX = 400, /* More than the log takes at once of these four kinds. */
+    ACTIVITIES_MAX = 400, /* More than the log takes at once of all these kinds. */
     CLOCK_WIDTH = 100,
 };
 
 struct verbose {
     struct gossip *gossip;
+    struct gossip_transport *udp;
     struct log *log;
     size_t waiting[MESSAGES];
     const struct activity *last_save; /* The present clock is that of this activity; or NULL. */
@@ -28,7 +30,9 @@ static void note(void *context, const struct activity *activity)
                                             [ACTIVITY_ANSWER] = MESSAGE_EXCHANGE,
                                             [ACTIVITY_PULL] = MESSAGE_PULLING,
                                             [ACTIVITY_SAVE] = MESSAGE_CLOCK_SAVED,
-                                            [ACTIVITY_REFUSAL] = MESSAGE_DATAGRAM_REFUSED};
+                                            [ACTIVITY_REFUSAL] = MESSAGE_DATAGRAM_REFUSED,
+                                            [ACTIVITY_GREETING] = MESSAGE_GREETING,
+                                            [ACTIVITY_UNSENT] = MESSAGE_SEND_REFUSED};
     struct verbose *verbose = context;
     enum message message = messages[activity->kind];
     bool is_kept =
@@ -43,14 +47,22 @@ static void note(void *context, const struct activity *activity)
     }
 }
 
-int verbose_open(struct gossip *gossip, struct log *log, struct verbose **ret_verbose)
+static void note_unsent(void *context, const struct gossip_address *address, int failure)
+{
+    note(context, &(struct activity){ACTIVITY_UNSENT, .address = *address, .failure = failure});
+}
+
+int verbose_open(struct gossip *gossip, struct gossip_transport *udp, struct log *log,
+                 struct verbose **ret_verbose)
 {
     struct verbose *verbose = calloc(1, sizeof(*verbose));
 
     if (!verbose)
         return GOSSIP_ERR_NOMEM;
     verbose->gossip = gossip;
+    verbose->udp = udp;
     verbose->log = log;
+    udp_set_onlooker(udp, (struct udp_onlooker){note_unsent, verbose});
     host_set_onlooker(gossip, (struct onlooker){note, verbose});
     *ret_verbose = verbose;
     return GOSSIP_OK;
@@ -58,8 +70,10 @@ int verbose_open(struct gossip *gossip, struct log *log, struct verbose **ret_ve
 
 void verbose_close(struct verbose *verbose)
 {
-    if (verbose)
-        host_set_onlooker(verbose->gossip, (struct onlooker){0});
+    if (!verbose)
+        return;
+    host_set_onlooker(verbose->gossip, (struct onlooker){0});
+    udp_set_onlooker(verbose->udp, (struct udp_onlooker){0});
     free(verbose);
 }
 
@@ -132,6 +146,16 @@ static void write_line(const struct verbose *verbose, const struct names *names,
         log_begin(log, MESSAGE_DATAGRAM_REFUSED);
         log_add_address(log, FIELD_ADDRESS, &activity->address);
         log_add(log, FIELD_REASON, activity->outcome);
+        break;
+    case ACTIVITY_GREETING:
+        log_begin(log, MESSAGE_GREETING);
+        log_add_address(log, FIELD_ADDRESS, &activity->address);
+        log_add(log, FIELD_KIND, activity->outcome);
+        break;
+    case ACTIVITY_UNSENT:
+        log_begin(log, MESSAGE_SEND_REFUSED);
+        log_add_address(log, FIELD_ADDRESS, &activity->address);
+        log_add(log, FIELD_REASON, strerror(activity->failure));
         break;
     }
     log_end(log);

@@ -9,7 +9,8 @@
 struct verbose;
 
 /* From now on collects the activities of gossip. NOMEM. */
-int verbose_open(struct gossip *gossip, struct log *log, struct verbose **ret_verbose);
+int verbose_open(struct gossip *gossip, struct gossip_transport *udp, struct log *log,
+                 struct verbose **ret_verbose);
 
 /* Logs what was collected. Call it between two runs. NULL is allowed here and below. */
 void verbose_run(struct verbose *verbose);

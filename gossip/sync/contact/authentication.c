@@ -428,6 +428,7 @@ int authentication_send_greeting(struct gossip_node *node, const struct keyring_
                                  struct wire_hello *message, const uint8_t *receiver,
                                  const struct gossip_address *address)
 {
+    const struct onlooker *onlooker = &node->lasting.onlooker;
     uint8_t data[GOSSIP_HELLO_SIZE];
     size_t size;
 
@@ -438,5 +439,10 @@ int authentication_send_greeting(struct gossip_node *node, const struct keyring_
                           receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
                           data);
     greeting_set_tag(node->crypto, entry->secret, data, size);
+    if (onlooker->note != NULL)
+        onlooker->note(onlooker->context,
+                       &(struct activity){ACTIVITY_GREETING,
+                                          .outcome = receiver == NULL ? "hello" : "welcome",
+                                          .address = *address});
     return batch_send(&node->batch, address, data, size);
 }

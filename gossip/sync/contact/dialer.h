@@ -26,6 +26,10 @@ enum target_source { TARGET_JOIN, TARGET_STORED, TARGET_HEARSAY };
 int dialer_add(struct gossip_node *node, const struct gossip_address *address, uint32_t peer,
                enum target_source source);
 
+/* Adds the saved addresses of the members that take part. If they are too many, those that are
+ * absent or expire come last. NOMEM. */
+int dialer_add_saved(struct gossip_node *node);
+
 /* Makes these the configured addresses, which are tried for ever; earlier ones no longer are. Each
  * gets a hello at once, even if a peer there is alive. All alive peers are asked whether they still
  * are: when names resolve to new addresses, nodes have moved. LIMIT (too many), NOMEM; then nothing
