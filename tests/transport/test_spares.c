@@ -122,6 +122,7 @@ static void test_an_answer_at_the_usual_port_moves_nobody(void **state)
 {
     (void)state;
     get_answer();
+    now_ms++;
     for (int i = 0; i < 50; i++)
         assert_int_equal(send_after(0, false), WAY_USUAL);
     spares_heard(&spares, &peer, false, now_ms);
