@@ -14,7 +14,7 @@ HEADS = ["", "link latency 40ms", "keep 7d\naccess n2..n4 lte", "access n2..n4 2
 OLD_WORDS = ["publish {a}", "publish {a} 3 of 2KiB", 'put {a} "k" "{b}"', "kill {a} for 9s", "partition {a} | * for 20s",
              "expect converged within 8s", "expect events {a} >= 1"]
 LATER_WORDS = ["prune {a}", "prune * keep 2", "every 20s for 1m prune {a}", "expect healthy within 3s",
-               "expect member {a} alive within 2s", 'put {a} "t" "v" ttl 30s', "pause {a} for 5s", "config {a} keep = 1min",
+               "expect member {a} alive within 2s", 'put {a} "t" "v" ttl 30s', "pause {a} for 5s", "config {a} period = 2s",
                "access {a} lte for 30s", 'put {a} "r" "v" received-by 1', "expect sent {a} >= 1"]
 
 
