@@ -303,6 +303,7 @@ int kept_add_bare(struct kept_changes *changes, const struct place *place,
         error = blob_put(&changes->table, key_of(changes->kept, place), &blob, 0);
     free(blob.data);
     changes->growth++;
+    changes->bytes += (int64_t)excerpt->frame.fields_size;
     changes->sum += kept_summand(place);
     return error;
 }
@@ -321,6 +322,7 @@ int kept_remove(struct kept_changes *changes, const struct kept_event *event)
         blob_remove(&changes->table, key_of(changes->kept, &event->place), event->bytes.size);
 
     changes->growth--;
+    changes->bytes -= (int64_t)event->excerpt.frame.fields_size;
     changes->sum -= kept_summand(&event->place);
     if (error < 0 || !shares_links(&event->excerpt))
         return error;

@@ -79,6 +79,7 @@ struct kept_changes {
     struct table_changes table;
     int64_t growth; /* By how much the number of kept events changes. */
     uint64_t sum;   /* The growth of floor_marks.sum. */
+    int64_t bytes;  /* That of the sizes of their fields. */
     struct shared_links *links;
     size_t link_count;
     size_t link_capacity;

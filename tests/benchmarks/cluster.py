@@ -180,6 +180,7 @@ class Gossip(Cluster):
 class Etcd(Cluster):
     protocol = "etcd"
     has_plain_put = False
+    server_options: tuple[str, ...] = ()
 
     def control(self, node: int, *words: str) -> list[str]:
         return ["etcdctl", "--endpoints", f"{LOOPBACK}:{self.ports[node]}", *words]
@@ -197,7 +198,7 @@ class Etcd(Cluster):
         for node in self.nodes:
             client = f"http://{LOOPBACK}:{self.ports[node]}"
             self.spawn("etcd", "--name", f"n{node}", "--data-dir", f"n{node}",
-                       "--logger", "zap", "--log-level", "error",
+                       "--logger", "zap", "--log-level", "error", *self.server_options,
                        "--listen-peer-urls", peers[node],
                        "--initial-advertise-peer-urls", peers[node],
                        "--listen-client-urls", client, "--advertise-client-urls", client,

@@ -6,6 +6,8 @@
  *
  * put     writes the COUNT keys from number FIRST on, or fewer if the time is over (0: never)
  * copied  the same, and each answer waits for a second node
+ * overwrite
+ *         the same as copied, but with random ones of these keys for that time
  * fill    the same as put, with as many keys in a request as the system takes
  * get     reads random ones of these keys for that time
  * gets    the same, with as many keys in a request as for fill
@@ -52,6 +54,7 @@ struct load {
     const struct protocol *protocol;
     bool reads;
     bool is_copied;
+    bool overwrites;
     char prefix; /* Of the keys that are put. */
     size_t at_once;
     uint64_t first;
@@ -163,7 +166,7 @@ static bool ask(struct load *load, struct client *client)
     client->began = now();
     client->link.answer.size = 0;
     if ((load->end > 0 && load->sent > 0 && client->began > load->end) ||
-        (!load->reads && load->sent >= load->count))
+        (!load->reads && !load->overwrites && load->sent >= load->count))
         return false;
     if (load->reads) {
         for (size_t i = 0; i < load->at_once; i++) {
@@ -176,7 +179,10 @@ static bool ask(struct load *load, struct client *client)
             load->protocol->get_many(&client->link, pairs, load->at_once);
     } else {
         for (size_t i = 0; i < load->at_once; i++)
-            make_pair(load, load->prefix, load->first + load->sent + i, &pairs[i]);
+            make_pair(load, load->prefix,
+                      load->first + (load->overwrites ? splitmix_below(&load->lots, load->count)
+                                                      : load->sent + i),
+                      &pairs[i]);
         load->protocol->put(&client->link, pairs, load->at_once, load->is_copied);
     }
     load->sent += load->at_once;
@@ -433,7 +439,8 @@ int main(int argc, char **argv)
              argc == (strcmp(argv[3], "watch") == 0 ? 9 : 8),
          "the head of tests/benchmarks/load.c says how to call this", NULL);
     load.reads = strncmp(argv[3], "get", 3) == 0;
-    load.is_copied = strcmp(argv[3], "copied") == 0;
+    load.overwrites = strcmp(argv[3], "overwrite") == 0;
+    load.is_copied = load.overwrites || strcmp(argv[3], "copied") == 0;
     load.at_once =
         strcmp(argv[3], "fill") == 0 || strcmp(argv[3], "gets") == 0 ? load.protocol->puts_max : 1;
     need((load.protocol->list || !lists) &&
@@ -441,7 +448,8 @@ int main(int argc, char **argv)
          "this system has no such request", NULL);
     load.first = strtoull(argv[5], NULL, 10);
     load.count = strtoull(argv[6], NULL, 10);
-    need(load.count > 0 && (seconds > 0 || !load.reads), "there must be keys, and an end", NULL);
+    need(load.count > 0 && (seconds > 0 || !(load.reads || load.overwrites)),
+         "there must be keys, and an end", NULL);
     for (size_t i = 0; i < sizeof(load.letters); i++)
         load.letters[i] = letters[splitmix_below(&load.lots, sizeof(letters) - 1)];
     seconds = argc == 9 ? run_watch(&load, argv[2], argv[8], seconds)

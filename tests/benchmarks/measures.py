@@ -21,6 +21,7 @@ import large_store
 import serf
 import shaped
 import slow_disk
+import steady
 import partition
 import writers
 from place import CannotRun, Failure, end_with_parent
@@ -52,6 +53,7 @@ class Sizes:
     shared_keys: int = 100000  # Of a cluster,
     work_ms: int = 1000  # which does each kind of work for so long.
     renewals: int = 300
+    steady_seconds: int = 180  # Of writing, before the steady state is measured.
     shaped_seconds: int = 8  # What a shaped link needs for the data.
     links: str = "^(?!.* 100000 )"  # The rows of links.py: up to 10 Mbit/s.
     access_nodes: int = 30  # The largest cluster with access links.
@@ -59,7 +61,7 @@ class Sizes:
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
               crowd=5, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
-              shaped_seconds=2,
+              shaped_seconds=2, steady_seconds=2,
               access_nodes=2, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
@@ -114,6 +116,12 @@ EVERYDAY_COLUMNS = {
 
 PARTS = {
     "cluster": Part("Clusters of three", list(CLUSTER_COLUMNS.values())),
+    "steady": Part(f"Overwriting {steady.KEYS:,} keys for ever", [
+        Column(f"put on two nodes, {cluster.MANY} clients", "puts/s", "etcd"),
+        Column("processor time of all nodes for a put", "µs", "etcd"),
+        Column("written for a put at one node", "kB", "etcd"),
+        Column("longest wait of a put", "ms", "etcd"),
+    ]),
     "everyday": Part("Everyday work", list(EVERYDAY_COLUMNS.values())),
     "bulk": Part("Many values", [
         Column("view of 100,000 values, unsorted", "ms", "etcd"),
@@ -301,6 +309,17 @@ def of_everyday(kind: type[cluster.Cluster], **packages: str) -> Callable[[Conte
                 nodes.start()
                 figures |= work(nodes, context.sizes.shared_keys)
         return [figures.get(name) for name in EVERYDAY_COLUMNS]
+    return measure
+
+
+def of_steady(kind: type[cluster.Cluster], **packages: str) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        for program, package in packages.items():
+            need(program.replace("_", "-"), package)
+        os.sync()
+        with kind(context.programs, context.directory) as nodes:
+            nodes.start()
+            return steady.measure(nodes, context.sizes.steady_seconds)
     return measure
 
 
@@ -538,6 +557,10 @@ MEASURES = [
     Measure("cluster", "Redis",
             of_cluster(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"),
             "signatures; a promise that the replica has synced"),
+    Measure("steady", GOSSIP, of_steady(steady.Keeping), "one order of all writes"),
+    Measure("steady", "gossip, --store-max 64MiB", of_steady(steady.Limited), "one order of all writes"),
+    Measure("steady", "etcd", of_steady(steady.Compacting, etcd="etcd-server", etcdctl="etcd-client"), "signatures"),
+    Measure("steady", "NATS", of_steady(cluster.Nats, nats_server="nats-server"), UNSYNCED),
     Measure("everyday", GOSSIP, of_everyday(cluster.Gossip), "one order of all writes"),
     Measure("everyday", "etcd", of_everyday(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
             "signatures"),

@@ -135,7 +135,9 @@ void plan_retention_text(const struct gossip_retention *retention, char *ret_tex
         ret_text, size,
         "keeps %" PRIu64 " ms, %" PRIu64 " bytes, %" PRIu64 " events, from delivery %" PRIu64 "%s",
         retention->keep_ms, retention->keep_bytes, retention->keep_events, retention->keep_from,
-        retention->flags & GOSSIP_PRUNE_STEADILY ? ", with compaction" : "");
+        retention->flags & GOSSIP_PRUNE_PATIENTLY  ? ", patiently"
+        : retention->flags & GOSSIP_PRUNE_STEADILY ? ", with compaction"
+                                                   : "");
 }
 
 void action_text(const struct action *action, char *ret_text, size_t size)

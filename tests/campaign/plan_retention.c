@@ -47,7 +47,7 @@ static struct gossip_retention draw_rules(struct splitmix *lots)
     /* With such small slices, a few replaced puts are enough for a compaction. The lots are a copy,
      * so that a seed keeps the rest of its plan. */
     if (one_in(&copy, 2)) {
-        retention.flags = GOSSIP_PRUNE_STEADILY;
+        retention.flags = GOSSIP_PRUNE_STEADILY | (one_in(&copy, 2) ? GOSSIP_PRUNE_PATIENTLY : 0);
         retention.values_max = 2;
     }
     return retention;

@@ -136,6 +136,43 @@ GUARD(compaction_finishs_only_if_nothing_has_changed)
     }
 }
 
+/* A nearer seal may arrive between a value and its links, which the checksum then misses. */
+GUARD(compaction_with_other_links_than_planned_leaves_its_work_to_slices)
+{
+    struct gossip_pruned pruned;
+
+    begin();
+    while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_LINKING)
+        assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+    n1->floor.compaction->unlinked_sum++;
+    do {
+        pruned = slice();
+        assert_in_range(pruned.events, 0, KEYS);
+        assert_values_of_floor();
+    } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
+    assert_int_equal(floor_now(), BEFORE + PUTS - KEYS);
+}
+
+GUARD(limited_member_gets_no_budget_back)
+{
+    for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
+        struct refund refund = {0};
+        struct peer *peer;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        peer->certificate.limit.is_set = is_limited;
+        peer->has_unlimited = !is_limited;
+        peer->budget.written[GOSSIP_BUDGET_EVENTS].full_ms = (double)n1->now_ms + 1000;
+        OK(refund_count(&refund.pruned, author_of(n1, n2)->stored.number, 100));
+        refund_pay(n1, &refund, 0, 0);
+        assert_int_equal(peer->budget.written[GOSSIP_BUDGET_EVENTS].full_ms ==
+                             (double)n1->now_ms + 1000,
+                         is_limited);
+        refund_clear(&refund);
+    }
+}
+
 GUARD(compaction_that_nobody_goes_on_with_may_be_swept)
 {
     begin();
@@ -186,6 +223,8 @@ int main(void)
         GUARD_TEST(replaced_puts_are_never_kept),
         GUARD_TEST(restart_after_any_slice_loses_nothing),
         GUARD_TEST(compaction_finishs_only_if_nothing_has_changed),
+        GUARD_TEST(compaction_with_other_links_than_planned_leaves_its_work_to_slices),
+        GUARD_TEST(limited_member_gets_no_budget_back),
         GUARD_TEST(compaction_that_nobody_goes_on_with_may_be_swept),
         GUARD_TEST(log_does_not_read_what_a_compaction_has_left),
         GUARD_TEST(log_shows_events_behind_a_cut_that_pruning_has_passed),

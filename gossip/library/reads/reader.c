@@ -309,6 +309,13 @@ int gossip_reader_accept_loss(struct gossip_reader *reader)
     return error < 0 ? error : lost < INT_MAX ? (int)lost : INT_MAX;
 }
 
+uint64_t readers_first_unread(const struct gossip *gossip)
+{
+    uint64_t first = readers_first_needed(gossip);
+
+    return gossip->has_popped && gossip->after < first ? gossip->after + 1 : first;
+}
+
 uint64_t readers_first_needed(const struct gossip *gossip)
 {
     uint64_t first = UINT64_MAX;
