@@ -23,6 +23,7 @@ const struct json_field peer_fields[] = {
     {JSON_FIELD(struct shown_peer, "lacks_revocation", member.lacks_revocation)},
     {JSON_FIELD(struct shown_peer, "removed", is_removed)},
     {JSON_FIELD(struct shown_peer, "stopped", has_stopped)},
+    {JSON_FIELD(struct shown_peer, "round_trip_ms", round_trip_ms), OR_NULL},
     {0},
 };
 

@@ -297,6 +297,12 @@ void subject_add_author(const struct subject *subject, const uint8_t id[GOSSIP_I
     text_add_hex(text, id, 4);
 }
 
+const char *const push_limit_words[] = {[PUSH_TO_ALL] = "none",
+                                        [PUSH_NARROW_LINE] = "narrow-line",
+                                        [PUSH_SINGLE_COPY] = "single-copy",
+                                        [PUSH_QUICKER] = "quicker",
+                                        [PUSH_RELAYS] = "relays"};
+
 int subject_peer(const struct subject *subject, size_t index, struct shown_peer *ret_peer)
 {
     struct shown_peer shown = {.member.size = sizeof(shown.member), .lacks = UINT64_MAX};
@@ -321,6 +327,7 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
     shown.reach = subject_reach(subject, index, &shown.peer);
     shown.standing = subject_standing(subject, member->key);
     shown.is_removed = subject_is_removed(subject, member);
+    shown.round_trip_ms = gossip_peer_round_trip_ms(subject->gossip, index);
     shown.has_stopped = host_has_stopped(subject->gossip, index);
     shown.author = subject_author_of(subject, member->key);
     shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : NULL;

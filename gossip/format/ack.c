@@ -2,11 +2,14 @@
 
 #include <assert.h>
 
+#include "gossip/base/least.h"
+
 enum { HEAD_SIZE = 1 + 8 + 8 };
 
 size_t ack_write(const struct ack *ack, uint8_t ret_message[ACK_SIZE_MAX])
 {
-    ret_message[0] = ack->asks;
+    ret_message[0] =
+        (uint8_t)(ack->asks | least(ack->save_ms, ACK_SAVE_MOST_MS) / ACK_SAVE_UNIT_MS << 1);
     put_fixed(ret_message + 1, ack->request, 8);
     put_fixed(ret_message + 9, ack->greatest, 8);
     memcpy(ret_message + HEAD_SIZE, ack->bits, ack->size);
@@ -19,6 +22,7 @@ bool ack_read(struct reader message, struct ack *ret_ack)
     if (message.size < HEAD_SIZE + ACK_BITS_LEAST / 8 || message.size > ACK_SIZE_MAX)
         return false;
     *ret_ack = (struct ack){.asks = (message.data[0] & 1) != 0,
+                            .save_ms = (uint64_t)(message.data[0] >> 1 & 63) * ACK_SAVE_UNIT_MS,
                             .request = get_fixed(message.data + 1, 8),
                             .greatest = get_fixed(message.data + 9, 8),
                             .size = message.size - HEAD_SIZE};

@@ -16,10 +16,14 @@ enum {
     /* During a long answer it leaves this pause between them. At 16 Mbit/s they then need little
      * more than an uplink of 128 kbit/s. */
     ACK_PAUSE_MS = 12,
+    /* The time of a save is told in this unit, so a quick disk has 0. */
+    ACK_SAVE_UNIT_MS = 32,
+    ACK_SAVE_MOST_MS = 63 * ACK_SAVE_UNIT_MS,
 };
 
 struct ack {
     bool asks;         /* The sender wants an ack in return. */
+    uint64_t save_ms;  /* How long the sender's saves take, which hold back all that it sends. */
     uint64_t request;  /* The id of the pull whose answer the sender waits for; 0: none. */
     uint64_t greatest; /* The greatest counter that has arrived. */
     size_t size;       /* How many bytes of bits are in use. */

@@ -362,6 +362,15 @@ bool gossip_peer_is_indirect(const struct gossip *gossip, size_t index)
     return index < node->peers.count && presence_is_indirect(node, node->peers.items[index]);
 }
 
+uint64_t gossip_peer_round_trip_ms(const struct gossip *gossip, size_t index)
+{
+    const struct peers *peers = &gossip->node->peers;
+    const struct peer *peer = index < peers->count ? peers->items[index] : NULL;
+
+    return peer != NULL && peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 ? peer->last_ms
+                                                                                 : UINT64_MAX;
+}
+
 int gossip_budget_use(const struct gossip *gossip, enum gossip_budget budget,
                       struct gossip_budget_use *ret_use)
 {

@@ -19,6 +19,15 @@ enum activity_kind {
     ACTIVITY_UNSENT,   /* The server adds these: the system has refused to send. */
 };
 
+/* Why a node pushes its own events to only some of its peers. */
+enum push_limit {
+    PUSH_TO_ALL,
+    PUSH_NARROW_LINE,
+    PUSH_SINGLE_COPY,
+    PUSH_QUICKER, /* The way through a forwarder is. */
+    PUSH_RELAYS,
+};
+
 struct activity {
     enum activity_kind kind;
     uint32_t peer;

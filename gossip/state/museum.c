@@ -8,6 +8,7 @@
 #include "gossip/state/state.h"
 
 enum museum_exhibit museum_exhibit = MUSEUM_NONE;
+enum museum_rule museum_lacking = MUSEUM_NO_RULE;
 
 static const char *const names[MUSEUM_EXHIBITS] = {
     [MUSEUM_NONE] = "NONE",

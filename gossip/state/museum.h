@@ -53,13 +53,29 @@ enum museum_exhibit {
     MUSEUM_EXHIBITS,
 };
 
+/* Rules that only save time or bytes. MUSEUM_LACKS(NAME) tells whether this process does without
+ * one, so that a test can show what it earns. docs/explanation/design.md has them in a table. */
+#define MUSEUM_RULES(RULE)                                                                         \
+    RULE(SEEKING)                                                                                  \
+    RULE(LEAVING)                                                                                  \
+    RULE(SLOTS)                                                                                    \
+    RULE(OVERTAKING) RULE(GATEWAY) RULE(LEADERS) RULE(LIGHT) RULE(FORWARDERS) RULE(GAUGE)          \
+        RULE(REVIEWS) RULE(RACES) RULE(HOLDS) RULE(ROUTINE) RULE(SLOW_MEETING) RULE(SLOW_PATIENCE) \
+            RULE(SLOW_TURNS)
+
+#define MUSEUM_RULE_NUMBER(name) MUSEUM_RULE_##name,
+enum museum_rule { MUSEUM_NO_RULE, MUSEUM_RULES(MUSEUM_RULE_NUMBER) };
+
 #ifdef GOSSIP_MUSEUM
 enum { MUSEUM_IS_BUILT = 1 };
 extern enum museum_exhibit museum_exhibit; /* The mistake that this process makes. */
-#define MUSEUM(name) (museum_exhibit == MUSEUM_##name)
+extern enum museum_rule museum_lacking;
+#define MUSEUM(name)       (museum_exhibit == MUSEUM_##name)
+#define MUSEUM_LACKS(name) (museum_lacking == MUSEUM_RULE_##name)
 #else
 enum { MUSEUM_IS_BUILT = 0 };
-#define MUSEUM(name) false
+#define MUSEUM(name)       false
+#define MUSEUM_LACKS(name) false
 #endif
 
 /* The rest is defined only in the museum. */
@@ -74,9 +90,9 @@ const char *museum_name(enum museum_exhibit exhibit);
 enum museum_exhibit museum_find(const char *name);
 
 /* For a program's main(): reads the exhibit from `--exhibit NAME`, which it removes from the front
- * of the arguments, or from the environment variable GOSSIP_MUSEUM. Returns false, with the reason
- * on stderr, if there is no such exhibit. Defined in tests/museum/choose.c, since gossip/ reads no
- * environment. */
+ * of the arguments, or from the environment variable GOSSIP_MUSEUM. GOSSIP_MUSEUM_LACKS names a
+ * rule. Returns false, with the reason on stderr, if there is no such exhibit or rule. Defined in
+ * tests/museum/choose.c, since gossip/ reads no environment. */
 bool museum_choose(int *argc, char **argv);
 
 /* CLOCK_APART: saves the clocks first, and then the rest. */

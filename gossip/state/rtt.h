@@ -9,9 +9,13 @@
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
 
-/* The same for the answer to what was sent at sent_ms. After a stall at either end, answers come
- * late although the path is as quick as before. So if one outlasts our patience or ends a silence,
- * this asks for another exchange, and forgets the leap if that is answered as usual. */
+/* Notes how long a save takes here and at peer. That time does not make the peer far. */
+void peer_note_saves(struct peer *peer, uint64_t own_ms, uint64_t its_ms);
+
+/* As peer_note_rtt(), for the answer to what was sent at sent_ms. After a stall at either end,
+ * answers come late although the path is as quick as before. So if one outlasts our patience or
+ * ends a silence, this asks for another exchange, and forgets the leap if that is answered as
+ * usual. */
 void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms);
 
 /* How long to wait for an answer of peer. After that, what was sent counts as lost. */

@@ -147,6 +147,11 @@ void virtual_disk_set_delay(struct virtual_disk *disk, enum virtual_operation op
     disk->delays[operation] = ms;
 }
 
+uint64_t virtual_disk_delay(const struct virtual_disk *disk)
+{
+    return disk->delay;
+}
+
 uint64_t virtual_disk_take_delay(struct virtual_disk *disk)
 {
     uint64_t delay = disk->delay;

@@ -120,6 +120,7 @@ uint64_t virtual_disk_used(const struct virtual_disk *disk);
 void virtual_disk_set_delay(struct virtual_disk *disk, enum virtual_operation operation,
                             uint32_t ms);
 uint64_t virtual_disk_take_delay(struct virtual_disk *disk);
+uint64_t virtual_disk_delay(const struct virtual_disk *disk); /* The same, without taking it. */
 
 /* Whether a crash with damage LOST would now undo anything that was done to file name or its name
  * (or, with NULL, anything at all). It may say so of what was written over by the same. */

@@ -103,26 +103,6 @@ static bool put_returns_after_an_eviction(struct story *story)
     return strcmp(story_values(world, OWNER), "new") == 0;
 }
 
-/* The time is that which I6 allows for so many bytes. */
-static bool star_on_2g_agrees_in_time(struct story *story)
-{
-    enum { NODES = 4, EVENTS = 40, SIZE = 16384 };
-    static const char payload[SIZE];
-    struct world *world = story_begin(story, NODES);
-
-    story_part_all(world);
-    for (unsigned i = 1; i < NODES; i++)
-        story_link(world, OWNER, i);
-    virtual_network_set_access(world_network(world), OWNER, &access_profiles[ACCESS_2G]);
-    for (unsigned i = 0; i < EVENTS; i++)
-        assert_true(world_publish(world, OWNER, payload, SIZE));
-    story_await(world, OWNER, OWNER, EVENTS);
-    if (world_run_until(world, world_agrees, (240 + EVENTS) * STORY_SECOND_MS))
-        return true;
-    assert_true(world_run_until(world, world_agrees, STORY_HOUR_MS));
-    return false;
-}
-
 int main(int argc, char **argv)
 {
     static const struct {
@@ -131,7 +111,6 @@ int main(int argc, char **argv)
     } stories[] = {
         {"pruned_fork_is_named", pruned_fork_is_named},
         {"put_returns_after_an_eviction", put_returns_after_an_eviction},
-        {"star_on_2g_agrees_in_time", star_on_2g_agrees_in_time},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {

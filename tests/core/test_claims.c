@@ -54,12 +54,33 @@ GUARD(only_a_much_faster_peer_may_challenge_a_source)
     }
 }
 
+/* It may have lied about its rate. */
+GUARD(challenger_that_does_not_win_waits_ever_longer)
+{
+    struct peer *source = claim();
+    struct peer *challenger = peer_of(n1, n3);
+    uint64_t barred_ms = 0;
+
+    tell_rate(n2, NARROW_RATE);
+    tell_rate(n3, 100 * NARROW_RATE);
+    source->promise.race.rate = NARROW_RATE;
+    for (int i = 0; i < 5; i++) {
+        challenger->promise.challenge.barred_ms = 0;
+        assert_true(is_allowed(n3));
+        assert_true(source->pull.open);
+        assert_false(is_allowed(n3));
+        assert_true(challenger->promise.challenge.barred_ms - n1->now_ms >= 2 * barred_ms);
+        barred_ms = challenger->promise.challenge.barred_ms - n1->now_ms;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(one_peer_is_asked_until_its_promise_ends),
         GUARD_TEST(broken_promise_frees_the_author_at_once),
         GUARD_TEST(only_a_much_faster_peer_may_challenge_a_source),
+        GUARD_TEST(challenger_that_does_not_win_waits_ever_longer),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,6 +44,15 @@ static void test_ack(void **state)
         assert_int_equal(ack_has(&ack, i), i == 1000 || i == 999 || i == 991 || i == 873);
     }
     expect_bytes(golden, bytes, ack_write(&ack, bytes));
+    assert_int_equal(ack.save_ms, 0);
+    for (uint64_t ms = 0; ms < 5000; ms += 7) {
+        uint8_t slow[ACK_SIZE_MAX];
+
+        ack.save_ms = ms;
+        assert_true(ack_read((struct reader){slow, ack_write(&ack, slow), 0, false}, &ack));
+        assert_true(ack.asks);
+        assert_int_equal(ack.save_ms, ms > 2016 ? 2016 : ms / 32 * 32);
+    }
     for (size_t size = 0; size <= sizeof(bytes); size++)
         assert_int_equal(ack_read((struct reader){bytes, size, 0, false}, &ack),
                          size >= golden.size && size <= ACK_SIZE_MAX);

@@ -4,6 +4,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define NAME_OF(name) [MUSEUM_RULE_##name] = #name,
+
+static bool choose_rule(const char *name)
+{
+    static const char *const names[] = {"", MUSEUM_RULES(NAME_OF)};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+        if (strcmp(names[i], name == NULL ? "" : name) == 0) {
+            museum_lacking = (enum museum_rule)i;
+            return true;
+        }
+    }
+    fprintf(stderr, "gossip-museum: there is no rule %s; gossip/state/museum.h has them\n", name);
+    return false;
+}
+
 bool museum_choose(int *argc, char **argv)
 {
     const char *name = getenv("GOSSIP_MUSEUM");
@@ -24,5 +40,6 @@ bool museum_choose(int *argc, char **argv)
     }
     museum_exhibit = exhibit;
     /* Nodes that this process starts, as experiments do, make the mistake too. */
-    return setenv("GOSSIP_MUSEUM", museum_name(exhibit), 1) == 0;
+    return setenv("GOSSIP_MUSEUM", museum_name(exhibit), 1) == 0 &&
+           choose_rule(getenv("GOSSIP_MUSEUM_LACKS"));
 }

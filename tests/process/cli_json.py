@@ -45,14 +45,14 @@ RUNNING = [
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
     ("publish", "--received-by 1 x", ["dot received_by"]),
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
-                   "lacks lacks_since version progress lacks_revocation removed stopped"]),
+                   "lacks lacks_since version progress lacks_revocation removed stopped round_trip_ms"]),
     ("members", "", ["name key state self absent removed rights issuer expire_after_ms writes"] * 2),
     ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor used_before used"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
                     "strangers restorable leaving datagrams counters budgets disk floor pruning renewals "
-                    "renewals_held transport joins verdict running_ms holds_cluster_key volume"]),
+                    "renewals_held transport joins verdict running_ms push_limit holds_cluster_key volume"]),
     ("top", "", ["node version started_ms time_ms summary problems warnings verdict kept files limit rates members authors clock next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),

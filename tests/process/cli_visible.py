@@ -59,6 +59,25 @@ class VerboseTest(Fixture):
         self.assertNotIn("private", "".join(a.lines))
         self.assertNotRegex("".join(b.lines), "event=(exchange|pull|clock-saved|datagram-refused)")
 
+    def test_round_trips_show(self):
+        self.start_two([], ["--allow-faults"])
+        self.set_faults(b"both * latency 150ms")
+        wait_until(lambda: (json.loads(self.do("a", "peers", "--json"))["round_trip_ms"] or 0) >= 300, "the round trip shows")
+        members = json.loads(self.do("a", "top", "--once", "--json"))["members"]
+        self.assertEqual({each["name"]: (each["round_trip_ms"] or 0) >= 300 for each in members}, {"a": False, "b": True})
+        with contextlib.closing(Connection(self.path("a"))) as connection:
+            connection.request("GET", "/metrics")
+            self.assertRegex(connection.getresponse().read().decode(), r'gossip_peer_round_trip_seconds\{member="b",key="\w+"\} \d+\.\d')
+
+    def test_a_node_says_why_it_pushes_to_only_some(self):
+        a, _ = self.start_two(["-v", "--single-copy"])
+        for name in "c", "d":
+            self.start(self.init(name, cluster=self.path("a/cluster.key")), "--period", "100ms", "--join", a.address)
+        self.assertEqual(json.loads(self.do("a", "status", "--json"))["push_limit"], "none")
+        wait_until(lambda: self.do("a", "publish", "x") and "--single-copy is set" in self.do("a", "status"), "a has a forwarder")
+        a.wait_line("event=push-limit reason=single-copy")
+        self.assertEqual(json.loads(self.do("a", "status", "--json"))["verdict"]["level"], "ok")
+
     def test_a_flood_is_counted(self):
         node = self.start(self.init("a"), "--verbose")
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as stranger:

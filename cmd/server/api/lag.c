@@ -283,6 +283,7 @@ static int judge_peer(const struct lags *lags, struct lag_update *update, size_t
         return error;
     lag->address = peer.address;
     lag->heard_ms = peer.heard_ms;
+    lag->round_trip_ms = gossip_peer_round_trip_ms(update->subject->gossip, index);
     if (!lag->is_known)
         lag->behind_ms = UINT64_MAX;
     explain_peer(update, index, member, &peer, lag);
@@ -323,7 +324,10 @@ static int judge(const struct lags *lags, struct lag_update *update, size_t inde
 
     if (error < 0)
         return error;
-    *lag = (struct lag){.is_self = member.is_self, .behind_ms = UINT64_MAX, .heard_ms = UINT64_MAX};
+    *lag = (struct lag){.is_self = member.is_self,
+                        .behind_ms = UINT64_MAX,
+                        .heard_ms = UINT64_MAX,
+                        .round_trip_ms = UINT64_MAX};
     memcpy(lag->key, member.key, sizeof(lag->key));
     snprintf(lag->name, sizeof(lag->name), "%s", member.name);
     lag->shown_as = state_words[state];

@@ -22,6 +22,7 @@ struct lag {
     uint64_t lacks;     /* Events that it is not known to have. This node: held-back events. */
     uint64_t behind_ms; /* The age of the oldest of them. */
     uint64_t heard_ms;  /* How long ago it was heard. */
+    uint64_t round_trip_ms;
     enum lag_level level;
     struct state_word shown_as; /* The state for people, by health_state(). */
     const char *state;          /* The released word of the JSON. */

@@ -80,6 +80,7 @@ static void add_member(const struct lag *lag, struct text *text)
     json_put_known(text, "behind_ms", lag->behind_ms);
     json_put_known(text, "heard_ms", lag->heard_ms);
     json_put_string(text, "shown_as", lag->shown_as.word);
+    json_put_known(text, "round_trip_ms", lag->round_trip_ms);
     json_close(text);
 }
 

@@ -108,6 +108,10 @@ static void add_member(const struct lag *lag, bool colour, size_t width, bool is
     add_span(text, lag->behind_ms);
     if (!is_narrow) {
         add_span(text, lag->heard_ms);
+        if (lag->round_trip_ms == UINT64_MAX)
+            text_print(text, " %7s", "-");
+        else
+            text_print(text, " %5" PRIu64 "ms", lag->round_trip_ms);
         text_print(text, "  %s", lag->why.data);
     }
     text_add(text, "\n");
@@ -126,7 +130,7 @@ static void add_members(const struct lags *lags, const struct subject *subject, 
             width = strlen(lags->items[i].name);
     colour_add(text, colour, COLOUR_HEADING, "NAME", width + 2);
     colour_add(text, colour, COLOUR_HEADING, "STATE       LACKS BEHIND", 0);
-    colour_add(text, colour, COLOUR_HEADING, is_narrow ? "" : "  HEARD  WHY", 0);
+    colour_add(text, colour, COLOUR_HEADING, is_narrow ? "" : "  HEARD    TRIP  WHY", 0);
     text_add(text, "\n");
     for (size_t i = 0; i < lags->count; i++) {
         if (folds && lags->items[i].level == LAG_GONE && !lags->items[i].is_self)

@@ -60,6 +60,7 @@ enum {
     COMMIT_FIRST = 4,
     COMMIT_LAST = 25,
     KEPT_FAILED = GOSSIP_KEPT_UNSEALED + 1,
+    MEMBERS_SHOWN = 10,
 };
 
 static const char *const file_words[] = {DIRECTORY_STORE, DIRECTORY_STORE "-wal", NULL};
@@ -187,8 +188,7 @@ static bool gather(const struct api *api, const struct subject *subject, struct 
 /* Of the members that lack most, so that a large cluster has no more series. */
 static void add_lags(const struct subject *subject, const char *name, struct text *text)
 {
-    enum { SHOWN = 10 };
-    struct gossip_member worst[SHOWN + 1];
+    struct gossip_member worst[MEMBERS_SHOWN + 1];
     struct gossip_member member;
     size_t count = 0;
 
@@ -200,13 +200,41 @@ static void add_lags(const struct subject *subject, const char *name, struct tex
         for (; place > 0 && worst[place - 1].lacks < member.lacks; place--)
             worst[place] = worst[place - 1];
         worst[place] = member;
-        count += count < SHOWN;
+        count += count < MEMBERS_SHOWN;
     }
     for (size_t i = 0; i < count; i++) {
         char key[17];
 
         hex_write(worst[i].key, 8, key);
         exposition_add(text, name, LABELS({"member", worst[i].name}, {"key", key}), worst[i].lacks);
+    }
+}
+
+/* Likewise, of the peers that answer most slowly. */
+static void add_round_trips(const struct subject *subject, const char *name, struct text *text)
+{
+    const struct gossip *gossip = subject->gossip;
+    size_t worst[MEMBERS_SHOWN + 1];
+    struct gossip_peer peer;
+    size_t count = 0;
+
+    for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
+        uint64_t ms = gossip_peer_round_trip_ms(gossip, i);
+        size_t place = count;
+
+        if (ms == UINT64_MAX)
+            continue;
+        for (; place > 0 && gossip_peer_round_trip_ms(gossip, worst[place - 1]) < ms; place--)
+            worst[place] = worst[place - 1];
+        worst[place] = i;
+        count += count < MEMBERS_SHOWN;
+    }
+    for (size_t i = 0; i < count && host_peer(gossip, worst[i], &peer) == GOSSIP_OK; i++) {
+        char key[17];
+
+        hex_write(peer.key, 8, key);
+        exposition_add_seconds(text, name, LABELS({"member", peer.name}, {"key", key}),
+                               gossip_peer_round_trip_ms(gossip, worst[i]) * 1000);
     }
 }
 
@@ -311,6 +339,8 @@ static void add_all(struct api *api, const struct subject *subject, const struct
         {"gossip_member_lacks_events",
          "Events here that a member has not confirmed, for the ten that lack most.",
          .add = add_lags},
+        {"gossip_peer_round_trip_seconds", "How long a peer takes to answer, for the ten slowest.",
+         .add = add_round_trips},
         {"gossip_keys", "Keys that have a value.", .value = keys ? keys->keys : UNKNOWN},
         {"gossip_conflicts", "Keys that have several values.",
          .value = keys ? keys->conflicts : UNKNOWN},

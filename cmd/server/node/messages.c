@@ -112,6 +112,7 @@ static const struct message_row messages[MESSAGES] = {
                                   0},
     [MESSAGE_GREETING] = {"greeting", LEVEL_INFO, &few, BIT(ADDRESS) | BIT(KIND), 0},
     [MESSAGE_SEND_REFUSED] = {"send-refused", LEVEL_INFO, &few, BIT(ADDRESS) | BIT(REASON), 0},
+    [MESSAGE_PUSH_LIMIT] = {"push-limit", LEVEL_INFO, &few, BIT(REASON), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
     [MESSAGE_LINES_LOST] = {"lines-lost", LEVEL_WARN, &all, BIT(KIND) | BIT(COUNT), 0},
 };

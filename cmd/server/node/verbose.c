@@ -6,6 +6,7 @@
 
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
+#include "cmd/answers/subject.h"
 #include "gossip/library/host.h"
 #include "transport/udp.h"
 
@@ -20,6 +21,7 @@ struct verbose {
     struct log *log;
     size_t waiting[MESSAGES];
     const struct activity *last_save; /* The present clock is that of this activity; or NULL. */
+    enum push_limit push_limit;       /* As last logged. */
     size_t count;
     struct activity activities[ACTIVITIES_MAX];
 };
@@ -161,11 +163,26 @@ static void write_line(const struct verbose *verbose, const struct names *names,
     log_end(log);
 }
 
+static void write_push_limit(struct verbose *verbose)
+{
+    enum push_limit limit = host_push_limit(verbose->gossip);
+
+    if (limit == verbose->push_limit)
+        return;
+    verbose->push_limit = limit;
+    log_begin(verbose->log, MESSAGE_PUSH_LIMIT);
+    log_add(verbose->log, FIELD_REASON, push_limit_words[limit]);
+    log_end(verbose->log);
+}
+
 void verbose_run(struct verbose *verbose)
 {
     struct names *names = NULL;
 
-    if (!verbose || verbose->count == 0)
+    if (!verbose)
+        return;
+    write_push_limit(verbose);
+    if (verbose->count == 0)
         return;
     /* After a fatal error the names cannot be read, and the lines do without them. */
     if (verbose->waiting[MESSAGE_PULLING] + verbose->waiting[MESSAGE_CLOCK_SAVED] > 0 &&

@@ -4,12 +4,19 @@
 #include <assert.h>
 #include <inttypes.h>
 
-uint64_t world_passed(const struct world_node *node)
+#include "gossip/base/least.h"
+
+static uint64_t passed_at(const struct world_node *node, uint64_t now_ms)
 {
     const struct world_clock *clock = &node->clock;
-    uint64_t elapsed = node->world->now_ms - clock->since_ms;
+    uint64_t elapsed = now_ms - clock->since_ms;
 
     return clock->passed_ms + elapsed * (uint64_t)(1000000 + clock->drift_ppm) / 1000000;
+}
+
+uint64_t world_passed(const struct world_node *node)
+{
+    return passed_at(node, node->world->now_ms);
 }
 
 uint64_t world_time_of(const struct world_node *node, uint64_t ms)
@@ -24,11 +31,15 @@ struct world_node *world_node_of_time(struct gossip_time *time)
     return (struct world_node *)((char *)time - offsetof(struct world_node, time));
 }
 
+/* A node that has waited for its disk is ahead of the world, which catches up before anything
+ * leaves that node. */
 static uint64_t time_monotonic_ms(struct gossip_time *time)
 {
     const struct world_node *node = world_node_of_time(time);
+    uint64_t now_ms = most(node->world->now_ms, node->busy_until_ms) +
+                      (node->disk == NULL ? 0 : virtual_disk_delay(node->disk));
 
-    return node->clock.monotonic_ms + world_passed(node);
+    return node->clock.monotonic_ms + passed_at(node, now_ms);
 }
 
 static uint64_t time_wall_ms(struct gossip_time *time)

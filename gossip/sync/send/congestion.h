@@ -22,6 +22,7 @@ struct congestion {
     unsigned caution;    /* The greater, the more slowly the window grows. */
     uint64_t base_ms;    /* The round trip without a queue. */
     uint64_t near_ms;    /* The same, as exchanges have shown it; 0: unknown. */
+    uint64_t held_ms;    /* Delay that slow disks explain, and that is no queue. */
     uint64_t rtt_ms;     /* The shortest round trip in the last round. */
     uint64_t peak_ms;    /* The longest recent round trip. */
     uint64_t scatter_ms; /* How much the round trips within one round have differed lately. */
@@ -65,9 +66,6 @@ void congestion_guess(struct congestion *congestion, uint64_t near_ms);
 
 /* Call this when the peer has answered probes, but nothing else arrives (RFC 9002, 7.6). */
 void congestion_doubt(struct congestion *congestion);
-
-/* The path is known to carry this window. What was sent so far says nothing against that. */
-void congestion_widen(struct congestion *congestion, uint64_t window, uint64_t sent);
 
 void congestion_note_rtt(struct congestion *congestion, uint64_t rtt_ms);
 void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint64_t bytes,

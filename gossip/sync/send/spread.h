@@ -14,6 +14,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/gossip.h"
+#include "gossip/state/activity.h"
 #include "gossip/sync/send/relay.h"
 #include "gossip/format/wire.h"
 
@@ -50,5 +51,8 @@ int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GO
 int spread_push_rest(struct gossip_node *node);
 
 uint64_t spread_deadline(const struct gossip_node *node);
+
+/* Why the node's last push of its own events went to only some peers, if that was lately. */
+enum push_limit spread_limit(const struct gossip_node *node);
 
 #endif

@@ -18,8 +18,8 @@
  *   1. A line becomes narrow if the flows to most peers are congested together, if it has more than
  *      a second's work by its gauged rate (gauge.h) or by rate_max, or if direct pushes would
  *      exceed rate_max.
- *   2. A flow that has about the rate of its peer's line is no evidence. Neither is an outage: a
- *      full line still brings something.
+ *   2. A flow with little to send is no evidence. Neither is the time for which slow disks hold
+ *      acks back (flow.h), nor an outage: a full line still brings something.
  *   3. A line is wide again once direct pushes would have needed less than half of it for a while.
  *   4. Only a trial shows that a line has got better. A node that keeps writing tries direct pushes
  *      after two minutes, and then less and less often, but not while a flow is congested.
@@ -111,6 +111,11 @@ bool uplink_has_events(const struct gossip_node *node);
 
 /* The most bytes that the line has lately carried in a second. */
 uint64_t uplink_capacity(const struct gossip_node *node);
+
+/* A save has held back all datagrams between these times. The second call says how long saves have
+ * lately taken, in the steps of an ack; 0 on a quick disk. */
+void uplink_note_save(struct gossip_node *node, uint64_t begun_ms, uint64_t ended_ms);
+uint64_t uplink_save_ms(const struct gossip_node *node);
 
 /* If even the nearest peer answers slowly, the delay is on our own line, and no other peer would be
  * quicker. The first call looks at that. The second says how long it is worth waiting for one peer,
