@@ -55,13 +55,12 @@ enum museum_exhibit {
 
 /* Rules that only save time or bytes. MUSEUM_LACKS(NAME) tells whether this process does without
  * one, so that a test can show what it earns. docs/explanation/design.md has them in a table. */
-#define MUSEUM_RULES(RULE)                                                                         \
-    RULE(SEEKING)                                                                                  \
-    RULE(LEAVING)                                                                                  \
-    RULE(SLOTS)                                                                                    \
-    RULE(OVERTAKING) RULE(GATEWAY) RULE(LEADERS) RULE(LIGHT) RULE(FORWARDERS) RULE(GAUGE)          \
-        RULE(REVIEWS) RULE(RACES) RULE(HOLDS) RULE(ROUTINE) RULE(SLOW_MEETING) RULE(SLOW_PATIENCE) \
-            RULE(SLOW_TURNS)
+/* clang-format off */
+#define MUSEUM_RULES(RULE) \
+    RULE(SEEKING) RULE(LEAVING) RULE(SLOTS) RULE(OVERTAKING) RULE(GATEWAY) RULE(LEADERS) \
+    RULE(LIGHT) RULE(FORWARDERS) RULE(GAUGE) RULE(REVIEWS) RULE(RACES) RULE(HOLDS) RULE(ROUTINE) \
+    RULE(SLOW_MEETING) RULE(SLOW_PATIENCE) RULE(SLOW_TURNS)
+/* clang-format on */
 
 #define MUSEUM_RULE_NUMBER(name) MUSEUM_RULE_##name,
 enum museum_rule { MUSEUM_NO_RULE, MUSEUM_RULES(MUSEUM_RULE_NUMBER) };

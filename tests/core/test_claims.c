@@ -64,6 +64,7 @@ GUARD(challenger_that_does_not_win_waits_ever_longer)
     tell_rate(n2, NARROW_RATE);
     tell_rate(n3, 100 * NARROW_RATE);
     source->promise.race.rate = NARROW_RATE;
+    source->least_ms = FAR_MS;
     for (int i = 0; i < 5; i++) {
         challenger->promise.challenge.barred_ms = 0;
         assert_true(is_allowed(n3));

@@ -1,5 +1,6 @@
 /* What a node concludes about its own line. Each case tests one rule, in a halted world (halted.h).
  */
+#include "gossip/state/rtt.h"
 #include "tests/core/halted_far.h"
 #include "tests/core/halted_talk.h"
 
@@ -11,7 +12,8 @@ static void stall_flows(bool is_heard)
         struct peer *peer = n1->peers.items[i];
 
         OK(flow_begin_answer(n1, peer, REQUEST));
-        OK(flow_add_part(n1, peer, REQUEST, false, large));
+        for (size_t bytes = 0; bytes < WINDOW_FIRST; bytes += large.size)
+            OK(flow_add_part(n1, peer, REQUEST, false, large));
     }
     OK(flows_time(n1));
     pass(n1, 2 * STORY_SECOND_MS);
@@ -32,17 +34,17 @@ GUARD(outage_is_no_evidence_of_a_narrow_line)
     }
 }
 
-GUARD(flow_at_the_rate_of_its_peer_is_no_evidence)
+GUARD(slow_disks_are_no_evidence)
 {
-    stall_flows(true);
-    for (size_t i = 0; i < n1->peers.count; i++) {
-        struct peer *peer = n1->peers.items[i];
-
-        peer->flow->congestion.rtt_ms = FAR_MS;
-        peer->fitness.rate = peer->flow->congestion.window * STORY_SECOND_MS / FAR_MS;
+    for (int is_slow = 0; is_case(is_slow, 2); is_slow++) {
+        stall_flows(true);
+        for (size_t i = 0; i < n1->peers.count; i++) {
+            n1->peers.items[i]->flow->probes = 0;
+            peer_note_saves(n1->peers.items[i], 0, is_slow ? STORY_SECOND_MS : 0);
+        }
+        uplink_judge(n1);
+        assert_int_equal(uplink_is_narrow(n1), !is_slow);
     }
-    uplink_judge(n1);
-    assert_false(uplink_is_narrow(n1));
 }
 
 GUARD(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever)
@@ -63,7 +65,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(outage_is_no_evidence_of_a_narrow_line),
-        GUARD_TEST(flow_at_the_rate_of_its_peer_is_no_evidence),
+        GUARD_TEST(slow_disks_are_no_evidence),
         GUARD_TEST(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever),
     };
 
