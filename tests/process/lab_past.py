@@ -23,7 +23,7 @@ def draw(chance):
     cut_ms = chance.randrange(340000, 460000)
     before = chance.choice([OLD_WORDS, OLD_WORDS + LATER_WORDS])
     steps = []
-    for at in sorted(chance.sample(range(310000, 520000, 997), 16)):
+    for at in sorted(chance.sample(range(310000, 520000, 8191), 16)):
         a, b = chance.sample(["n1", "n2", "n3", "n4"], 2)
         steps.append((at, chance.choice(before if at <= cut_ms else LATER_WORDS).format(a=a, b=b)))
     return f"nodes 4\n{chance.choice(HEADS)}\nat 5m every 7s for 30s publish n1\n", steps, cut_ms

@@ -95,14 +95,15 @@ static void budget_counts_what_the_store_keeps(struct story *story)
 
 static void limit_prunes_early_only_in_a_hurry_and_only_what_is_read(struct story *story)
 {
-    enum { QUICK, SLOW, UNREAD, CASES };
+    enum { QUICK, SLOW, UNREAD, KEPT, CASES };
 
     for (int why = 0; why < CASES; why++) {
         const struct quota *quota;
         struct gossip_room room = {.size = sizeof(room)};
         uint64_t level = 0;
 
-        begin_steady(story, "store-max = 16MiB\n");
+        begin_steady(story,
+                     why == KEPT ? "store-max = 16MiB\nkeep = 100000\n" : "store-max = 16MiB\n");
         quota = &world_gossip(world, PEER)->room.quota;
         host_note_streams(world_gossip(world, PEER), why == UNREAD ? 1 : UINT64_MAX);
         while (quota->pruned == 0) {
