@@ -49,10 +49,16 @@ int inviter_file_read(const char *path, const char *next, struct complaint *comp
     int error = read_lines(path, DIRECTORY_INVITER_ID, next, complaint, text, &lines);
 
     ret_file->count = 0;
+    ret_file->url[0] = '\0';
     if (error < 0)
         return error;
     ret_file->has_key = typed_next(&lines, &line, &size) && size == 2 * sizeof(ret_file->key) &&
                         hex_read(line, sizeof(ret_file->key), ret_file->key);
+    error = read_lines(path, DIRECTORY_INVITER_URL, next, complaint, text, &lines);
+    if (error < 0)
+        return error;
+    if (typed_next(&lines, &line, &size))
+        snprintf(ret_file->url, sizeof(ret_file->url), "%.*s", (int)size, line);
     error = read_lines(path, DIRECTORY_INVITER, next, complaint, text, &lines);
     while (typed_next(&lines, &line, &size)) {
         if (ret_file->count == INVITER_WAYS_MAX) {

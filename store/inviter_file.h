@@ -17,6 +17,7 @@ struct inviter_file {
     bool has_key;
     uint8_t key[GOSSIP_KEY_SIZE];
     char text[INVITER_FILE_SIZE + 1];
+    char url[INVITER_FILE_SIZE + 1]; /* Not checked; empty: there is none. */
 };
 
 /* Reads the files of the directory path. They may be missing. next is the advice after an error.

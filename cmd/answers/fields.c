@@ -81,6 +81,13 @@ const struct json_field stranger_fields[] = {
     {0},
 };
 
+const struct json_field link_fields[] = {
+    {JSON_FIELD(struct shown_link, "url", url)},
+    {JSON_FIELD(struct shown_link, "state", state), .words = link_words},
+    {JSON_FIELD(struct shown_link, "trouble", trouble), OR_NULL},
+    {0},
+};
+
 const struct json_field join_fields[] = {
     {JSON_FIELD(struct shown_join, "join", text)},
     {JSON_FIELD(struct shown_join, "trouble", trouble), OR_NULL},

@@ -13,6 +13,7 @@ extern const struct json_field peer_count_fields[]; /* struct peer_counts */
 extern const struct json_field epoch_fields[];      /* struct gossip_author */
 extern const struct json_field cut_fields[];        /* struct gossip_author */
 extern const struct json_field stranger_fields[];   /* struct gossip_stranger */
+extern const struct json_field link_fields[];       /* struct shown_link */
 extern const struct json_field join_fields[];       /* struct shown_join */
 extern const struct json_field counter_fields[];    /* struct gossip_stats */
 extern const struct json_field budget_fields[];     /* struct gossip_budget_use */

@@ -35,6 +35,7 @@ const char *const start_words[] = {[GOSSIP_START_READY] = "ready",
 const char *const progress_words[] = {"caught-up", "following", "behind",  "stuck",
                                       "budget",    "too-old",   "unheard", NULL};
 const char *const evidence_words[] = {"backup", "moved", "side", "events", "boot", NULL};
+const char *const link_words[] = {"unneeded", "connecting", "in-use", "failing", NULL};
 const char *const cut_words[] = {"eviction", "fork", NULL};
 
 bool subject_author(const struct subject *subject, uint32_t number,

@@ -26,6 +26,7 @@
 #define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
 #define DIRECTORY_INVITER     "inviter"     /* The addresses of the node that has admitted it. */
 #define DIRECTORY_INVITER_ID  "inviter.id"  /* The public key of that node. */
+#define DIRECTORY_INVITER_URL "inviter.url" /* Its WebSocket, if it has one. */
 
 /* Beside a store: the copy that a process has made when the store's files lost their names. */
 #define RESCUED_ENDING ".rescued"

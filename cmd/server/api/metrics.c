@@ -63,6 +63,7 @@ enum {
     MEMBERS_SHOWN = 10,
 };
 
+static const char *const caller_words[] = {"member", "stranger", NULL};
 static const char *const file_words[] = {DIRECTORY_STORE, DIRECTORY_STORE "-wal", NULL};
 
 /* What takes more than one call to find out. */
@@ -238,6 +239,17 @@ static void add_round_trips(const struct subject *subject, const char *name, str
     }
 }
 
+static void add_links(const struct subject *subject, const char *name, struct text *text)
+{
+    for (size_t i = 0; i < subject->websockets->count; i++) {
+        const struct shown_link *link = &subject->websockets->links[i];
+
+        for (enum link_state state = 0; link_words[state]; state++)
+            exposition_add(text, name, LABELS({"url", link->url}, {"state", link_words[state]}),
+                           link->state == state);
+    }
+}
+
 static void add_metric(const struct subject *subject, const struct metric *metric,
                        struct text *text)
 {
@@ -289,6 +301,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
     const struct key_count *keys = census_go_on(&api->census, subject->gossip);
     const struct gossip_store_figures *save = &all->store.calls[GOSSIP_STORE_SAVE];
     const struct shown_pruning *keeping = subject->pruning;
+    const struct shown_websockets *websockets = subject->websockets;
     const struct peer_counts peers = subject_count_peers(subject);
     const struct metric metrics[] = {
         {"gossip_build_info", "The version that runs.", 1,
@@ -314,6 +327,12 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          EACH("verdict", all->verdict_words, all->stats.datagrams)},
         {.fields = budget_fields, EACH("budget", all->budget_words, all->budgets)},
         {.fields = transport_fields, .row = &all->transport, .is_left_out = !subject->transport},
+        {"gossip_websocket_state",
+         "1 for the state of each URL that the node calls where UDP fails.", .add = add_links,
+         .is_left_out = !websockets || websockets->count == 0},
+        {"gossip_websocket_callers", "Connections at the port of --websocket.",
+         EACH("kind", caller_words, websockets ? websockets->callers : NULL),
+         .is_left_out = !websockets || !websockets->listens},
         {"gossip_clock_authors", "Authors with events here.",
          .value = gossip_clock(subject->gossip)->count},
         {"gossip_clock_events", "Events here, of all authors.", .value = all->events},

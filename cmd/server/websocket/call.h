@@ -1,0 +1,34 @@
+/*
+ * A call: the connection to a URL, with names, proxies and TLS. libcurl does those. It is loaded at
+ * the first call, and connects in a thread, because that blocks.
+ */
+#ifndef CMD_CALL_H
+#define CMD_CALL_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+enum { CALL_TROUBLE_SIZE = 256 };
+
+struct call;
+
+/* Begins to connect, and writes to the eventfd wake when that has ended. If is_invited, link-local
+ * addresses are refused. Returns NULL, and the reason, if it cannot begin. */
+struct call *call_begin(const char *url, bool is_invited, int wake,
+                        char ret_trouble[CALL_TROUBLE_SIZE]);
+
+bool call_is_ready(const struct call *call);
+
+/* Call this once, when the call is ready. Returns the socket to poll; or -1 and the reason, which
+ * never has a proxy's password. */
+int call_finish(struct call *call, char ret_trouble[CALL_TROUBLE_SIZE]);
+
+/* As send() and recv() on a socket that does not block. After EAGAIN, the next send must begin with
+ * the same bytes at the same place. TLS holds bytes that poll() does not see. */
+ssize_t call_send(struct call *call, const void *data, size_t size);
+ssize_t call_receive(struct call *call, void *ret_data, size_t size);
+
+/* Closes the socket. While the call still connects, this may wait for a second. NULL is allowed. */
+void call_end(struct call *call);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * Where UDP does not pass, the same sealed datagrams travel over WebSockets, one in each message.
+ *
+ * This is a transport around that of UDP. Each connection has a made-up address (address.h), so the
+ * core knows nothing of it. port.h has the hub's side, and link.h the caller's.
+ */
+#ifndef CMD_WEBSOCKET_H
+#define CMD_WEBSOCKET_H
+
+#include "cmd/answers/subject.h"
+#include "cmd/server/node/joins.h"
+
+struct websocket;
+
+/* Replaces *transport by one that wraps it, and that owns *ret_websocket. Takes listener over, also
+ * after an error; -1: there is none. Prints NOMEM. */
+int websocket_open(int listener, struct gossip_transport **transport,
+                   struct websocket **ret_websocket);
+
+/* Calls url, which is lent and valid, after delay_ms. member is the key that is expected there, or
+ * NULL. Returns false if there are too many. */
+bool websocket_add_url(struct websocket *websocket, const char *url, bool is_invited,
+                       const uint8_t *member, uint64_t delay_ms);
+
+/* Call this in each turn. Without a gossip, joins and a log, it only keeps the URLs connected. In
+ * these three functions, websocket may be NULL. */
+void websocket_run(struct websocket *websocket, struct gossip *gossip, const struct joins *joins,
+                   struct log *log);
+int websocket_timeout_ms(const struct websocket *websocket);
+const struct shown_websockets *websocket_shown(const struct websocket *websocket);
+
+#endif
