@@ -35,7 +35,7 @@ const struct obstacle *obstacle_find(const struct gossip_address *bound,
     const struct obstacle *found = NULL;
 
     for (const struct gossip_address *address = addresses; address < addresses + count; address++) {
-        if (address->port == 0 || address_is_loopback(address))
+        if (address->port == 0 || address_is_loopback(address) || address_is_stream(address))
             return NULL;
         if (address_is_loopback(bound) && loopback_lacks_address(address))
             found = &of_loopback;

@@ -119,6 +119,34 @@ def laptop_joins(site, start_proxy):
         f"curl -s --unix-socket {laptop.directory}/api.sock http://node/metrics")
     assert "is a gossip node's port" in laptop.run(f"curl -sf --noproxy '*' --cacert {site.place}/c.pem https://{HUB}/gossip")
     assert "level=warn" not in laptop.log(), laptop.log()
+    hub.kill()
+    laptop.gossip("put", "alone", "1")
+    until(lambda: laptop.gossip("status", "--exit-code", check=False).returncode != 0, "the hub is missed")
+    assert "no route" not in laptop.gossip("status").stdout
+
+
+def join_names_the_url(site):
+    hub, laptop, env = prepare(site)
+    invitation = json.loads(hub.gossip("invite", "--json").stdout)
+    words = "join", "--name", "laptop", invitation["invitation"], "--timeout"
+    assert f"nor from {URL}" in laptop.gossip(*words, "1s", env=env, check=False).stderr
+    start_nginx(hub)
+    hub.gossip("invite", "--revoke", invitation["id"])
+    assert f"{URL} refuses" in laptop.gossip(*words, "1min", env=env, check=False).stderr
+
+
+def second_name_leads_back_to_udp(site):
+    hub, laptop, env = prepare(site)
+    start_nginx(hub)
+    laptop.gossip("join", "--name", "laptop", hub.gossip("invite", "--address", "203.0.113.77,hub.test").stdout.strip(), env=env)
+    hosts = Path(site.place, "hosts")
+    hosts.touch()
+    laptop.spawn("unshare", "-m", "sh", "-c", f"mount --bind {hosts} /etc/hosts; exec {GOSSIP} node --dir {laptop.directory}", env=env)
+    laptop.gossip("wait", "up", "--timeout", "1min")
+    await_state(laptop, "in-use")
+    hosts.write_text(f"{HUB} hub.test\n")
+    hub.drop()
+    return f"back on UDP after {await_state(laptop, 'unneeded')} s"
 
 
 def office_has_a_proxy(site):
@@ -154,6 +182,9 @@ def earlier_member_changes_ways(site):
     assert laptop.log().count("event=websocket-failed") == 1, laptop.log()
     start_nginx(hub)
     exchange(hub, laptop, "blocked")
+    laptop.kill()  # Only its store has the hub's UDP address.
+    laptop.start("--join", URL, env=env)
+    await_state(laptop, "in-use")
     hub.drop()
     back = await_state(laptop, "unneeded")
     exchange(hub, laptop, "open")
@@ -226,7 +257,8 @@ class WebSocketTest(unittest.TestCase):
     def test_laptops(self):
         machines.side_by_side(self, GOSSIP, [
             (laptop_joins, start_nginx), (laptop_joins, start_caddy), (office_has_a_proxy,), (earlier_member_changes_ways,),
-            (others_speak_our_frames,), (nothing_acknowledged_is_lost, random.randrange(10**9))])
+            (join_names_the_url,), (second_name_leads_back_to_udp,), (others_speak_our_frames,),
+            (nothing_acknowledged_is_lost, random.randrange(10**9))])
 
     @unittest.skipIf("GOSSIP_TEST_FEW" in os.environ, "it takes minutes")
     def test_crowd(self):

@@ -88,7 +88,10 @@ static int save_address(struct gossip_node *node, struct peer *peer)
 {
     struct gossip_record record = {.kind = GOSSIP_RECORD_PEER};
 
-    if (node->space.is_read_only || address_equal(&peer->address, &peer->saved))
+    /* No interface has the last zone. Such an address ends with its connection, and the saved one
+     * must lead back to the peer after a restart. */
+    if (node->space.is_read_only || address_equal(&peer->address, &peer->saved) ||
+        address_zone(&peer->address) == UINT32_MAX)
         return GOSSIP_OK;
     peer_note_saved(&node->peers, peer);
     memcpy(record.as.peer.key, peer->certificate.key, GOSSIP_KEY_SIZE);
