@@ -447,8 +447,8 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
     case GOSSIP_NOTICE_CLOCK_JUMPED:
         return "if the clock is wrong, set it within an hour: then pruning by age goes on";
     case GOSSIP_NOTICE_NAMESAKE:
-        return "tell them apart by their keys; if one has replaced the other, there is nothing to "
-               "do";
+        return "tell them apart by their keys; if the older one is gone for good, as after a lost "
+               "volume, remove it by its key with gossip remove";
     case GOSSIP_NOTICE_EVICTED:
         return "ask whoever has the cluster's key; to take part again, stop the node and run "
                "gossip join: in its directory if it was only removed, else in a new one";
