@@ -121,7 +121,8 @@ class FileTest(SidecarFixture):
                 (LINES.encode("utf-16"), 0o600, CONFIGURATION, "UTF-8"),
                 *((f"{LINES}{line}\n", 0o600, CONFIGURATION, ["line 4", error]) for line, error in (
                     (WRONG[1:] + " read", "32 to 512"), ("read " + WRONG, "32 to 512"), (WRONG, "read or write"),
-                    (f"{WRONG} {WRONG}", "read or write"), (WRONG + " read flag/", "every key"),
+                    (f"{WRONG} {WRONG}", "read or write"), (WRONG + " read write flag/", "in this order"),
+                    (WRONG + " read flag/ write", "after the word write"), (WRONG + " write flag/ read user/", "in this order"),
                     (WRONG + " write flag/*", "wildcard"), (WRONG + " write flag", "separator"),
                     (WRONG + " write none", "separator"), (WRONG + " write #billing", "separator"),
                     (f"{WRONG} write {WRONG}", "separator"), (WRONG + "é read", "ASCII"), (READER + " write", "same token"),
