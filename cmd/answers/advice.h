@@ -18,4 +18,8 @@
 void advice_add(const struct subject *subject, const char *step, size_t index,
                 struct text *ret_text);
 
+/* How a backup's data gets into another cluster. */
+#define COPY_VALUES                                                                                \
+    "pipe `gossip view --backup FILE --json` into `gossip load` at a node of the new cluster"
+
 #endif

@@ -32,7 +32,8 @@ struct name {
 
 struct names {
     size_t count;
-    bool *is_folded;       /* By author number; NULL: none is. */
+    bool *is_former; /* By author number; NULL until names_fold(). */
+    bool folds;
     struct name entries[]; /* By author number. */
 };
 
@@ -118,7 +119,8 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
         return GOSSIP_ERR_NOMEM;
     }
     names->count = count;
-    names->is_folded = NULL;
+    names->is_former = NULL;
+    names->folds = false;
     for (size_t i = 0; i < count; i++) {
         struct name *name = &names->entries[i];
         char *digits = name->digits;
@@ -154,7 +156,7 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
 void names_destroy(struct names *names)
 {
     if (names)
-        free(names->is_folded);
+        free(names->is_former);
     free(names);
 }
 
@@ -163,21 +165,25 @@ int names_fold(struct names *names, const struct gossip *gossip, enum folding fo
     size_t shown = folding == FOLD_ALL ? 0 : FORMER_SHOWN_MAX;
     size_t count = 0;
 
-    free(names->is_folded);
-    names->is_folded = NULL;
-    if (folding == FOLD_NONE || names->count <= shown)
-        return GOSSIP_OK;
-    names->is_folded = host_former_authors(gossip);
-    if (!names->is_folded)
+    free(names->is_former);
+    names->folds = false;
+    names->is_former = host_former_authors(gossip);
+    if (!names->is_former)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < names->count; i++)
-        count += names->is_folded[i] && gossip_vclock_get(gossip_clock(gossip), (uint32_t)i) > 0;
-    return count > shown || shown == 0 ? GOSSIP_OK : names_fold(names, gossip, FOLD_NONE);
+        count += names->is_former[i] && gossip_vclock_get(gossip_clock(gossip), (uint32_t)i) > 0;
+    names->folds = folding != FOLD_NONE && (count > shown || shown == 0);
+    return GOSSIP_OK;
+}
+
+bool names_is_former(const struct names *names, uint32_t author)
+{
+    return names->is_former && author < names->count && names->is_former[author];
 }
 
 bool names_is_folded(const struct names *names, uint32_t author)
 {
-    return names->is_folded && author < names->count && names->is_folded[author];
+    return names->folds && names_is_former(names, author);
 }
 
 static bool is_first_epoch(void *context, uint32_t author)

@@ -47,6 +47,9 @@ enum { FORMER_SHOWN_MAX = 16 };
 int names_fold(struct names *names, const struct gossip *gossip, enum folding folding);
 bool names_is_folded(const struct names *names, uint32_t author);
 
+/* Whether it writes no more, as of names_fold(). */
+bool names_is_former(const struct names *names, uint32_t author);
+
 /* Names that follow a node. All zero at first; the owner destroys names. */
 struct names_cache {
     struct names *names;

@@ -172,7 +172,8 @@ static const struct row rows[] = {
              "dismiss{dir}`"},
     {PROBLEM_OVERSTEPPED, "overstepped", .holds_for = members_has_overstepped,
      .cause = "{name} has signed a write beyond its limit, which no honest node does",
-     .step = "run `gossip evict {member}{dir}`, which needs cluster.key or the right to evict"},
+     .step = "if it is to be out for ever, with its writes that this node lacks, run `gossip evict "
+             "{member}{dir}`, which needs cluster.key or the right to evict"},
     {PROBLEM_API_TOKENS, "api-tokens", refuses_tokens, .explain = cause_of_refused_tokens},
     {PROBLEM_GAP, "gap", has_gap, .explain = cause_of_gap,
      .cause = "a peer has pruned events that this node lacks",

@@ -394,6 +394,8 @@ struct shown_full subject_full(const struct subject *subject)
         room = (struct gossip_room){0};
     if (host_store_files(subject->gossip, false) == STORE_FILES_STRANDED)
         return SHOWN_FULL(STRANDED, STRANDED_REMEDY);
+    if (host_keeps_no_writes(subject->gossip))
+        return SHOWN_FULL(UNKEPT, UNKEPT_REMEDY);
     if (!room.is_full && strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR))
         return SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY);
     if (room.limit == 0 && subject->pruning && subject->pruning->kept == GOSSIP_KEPT_MEMBER)

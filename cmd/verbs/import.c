@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/revocations.h"
@@ -92,8 +93,8 @@ static enum exit_code open_source(const char *path, struct source *source)
     else if (pread(source->file, start, sizeof(start), 0) == sizeof(start) &&
              memcmp(start, database, sizeof(start)) == 0)
         complain(
-            "%s is a backup, not an export; check it with `gossip verify`, or put it back with "
-            "`gossip restore`",
+            "%s is a backup, not an export; check it with `gossip verify`; if it is to replace the "
+            "store of its own node, use `gossip restore`; for another cluster's data, " COPY_VALUES,
             source->path);
     else
         return EXIT_OK;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/answers/json.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
@@ -148,7 +149,8 @@ static enum exit_code check_owner(const struct recovering *recovering, const str
             continue;
         complain("recover: %s/%s is the store of %s, and %s/%s the key of %s, so nothing was "
                  "changed; put the right one there, or move the store away: without one, recover "
-                 "begins with an empty store, and the rest comes from peers",
+                 "begins with an empty store, and the rest comes from peers; to use another "
+                 "cluster's data, " COPY_VALUES,
                  path, DIRECTORY_STORE, peer.name, path, DIRECTORY_KEY,
                  gossip_identity_name(recovering->identity));
         return EXIT_CONFIGURATION;
@@ -277,14 +279,15 @@ static enum exit_code refuse_to_lose(const struct recovering *recovering)
                  "of it can be verified, as if it were of another cluster, so nothing was changed; "
                  "put the files that belong together there; or, where only the store is wrong, "
                  "move it away: without one, recover begins with an empty store, and the rest "
-                 "comes from peers",
+                 "comes from peers; to use another cluster's data, " COPY_VALUES,
                  path, DIRECTORY_STORE, path, DIRECTORY_KEY);
         return EXIT_CONFIGURATION;
     }
     if (recovering->has_new_key && recovering->recovered.found > 0)
         complain("recover: none of the %" PRIu64 " events of %s/%s can be verified in the cluster "
                  "that --cluster names, so nothing was changed; name the key of the cluster that "
-                 "the store is of, or begin a new node with `gossip init`",
+                 "the store is of, or begin a new node with `gossip init`; for a separate "
+                 "cluster, " COPY_VALUES,
                  recovering->recovered.found, path, DIRECTORY_STORE);
     else
         complain("recover: no event of %s/%s can be verified, so nothing was changed; move it "
@@ -478,7 +481,11 @@ static void tell_of_start(const struct recovering *recovering, struct text *text
     const char *path = recovering->directory.path;
 
     if (recovering->has_new_key) {
-        text_add(text, "It is a node of its own now, and begins with its first event.\n");
+        text_add(text,
+                 "It is a node of its own now, and begins with its first event. It is a member of "
+                 "the same cluster: it finds the others by itself, and its writes and deletes "
+                 "reach them.\nIf you want a separate cluster, do not start it: " COPY_VALUES
+                 ".\n");
         return;
     }
     if (recovering->has_double)
@@ -507,11 +514,11 @@ static enum exit_code tell(const struct recovering *recovering, const char *stat
         if (recovering->archive)
             tell_of_waiting(recovering, &text);
         if (recovering->stamp[0])
-            text_print(
-                &text,
-                "The old files are kept in %s, with .%s in their names.\n"
-                "They take room beside --store-max: remove them once the node has caught up.\n",
-                path, recovering->stamp);
+            text_print(&text,
+                       "The old files are kept in %s, with .%s in their names.\n"
+                       "They take room beside --store-max: if you miss nothing once the node has "
+                       "caught up, remove them.\n",
+                       path, recovering->stamp);
         tell_of_start(recovering, &text);
     }
     return output_print(&text);
@@ -858,7 +865,8 @@ static const struct command_option recover_options[] = {
              "that the disk cannot read"},
     {.name = "new-key",
      OPTION_FLAG(struct recover_options, new_key),
-     .text = "for a copy of another node: make it a node of its own, called N; it keeps the events "
+     .text = "for a copy of another node: make it a node of its own in the same cluster, called N; "
+             "it keeps the events "
              "as those of the other node"},
     {.name = "name",
      OPTION_TEXT(struct recover_options, name),

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/base/input.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/verbs/common/recover_files.h"
@@ -23,7 +24,7 @@ static enum exit_code check(const struct command_line *line, const struct gossip
     if (memcmp(files->identity->cluster, own->cluster, GOSSIP_KEY_SIZE) != 0 ||
         !identity_had_key(own, files->identity->key)) {
         complain("restore: %s is a backup of another node, called %s; nothing was changed: name a "
-                 "backup of the node in %s",
+                 "backup of the node in %s; for another cluster's data, " COPY_VALUES,
                  backup, gossip_identity_name(files->identity), line->directory);
         return EXIT_CONFIGURATION;
     }
@@ -55,7 +56,8 @@ static enum exit_code tell(const struct command_line *line, const char *stamp)
     if (stamp)
         text_print(&text,
                    "the old files are kept as " DIRECTORY_STORE ".%s*\n"
-                   "they take room beside --store-max: remove them once the node has caught up\n",
+                   "they take room beside --store-max: if you miss nothing once the node has "
+                   "caught up, remove them\n",
                    stamp);
     text_add(
         &text,

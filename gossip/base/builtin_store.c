@@ -23,6 +23,14 @@ enum store_files builtin_store_files(struct gossip_store *store, bool looks)
     return builtin->files(store, looks);
 }
 
+bool builtin_store_is_removed(struct gossip_store *store)
+{
+    struct builtin_store *builtin = (struct builtin_store *)store;
+
+    return store->ops->explain == builtin_store_explain && builtin->is_removed != NULL &&
+           builtin->is_removed(store);
+}
+
 struct gossip_table *gossip_store_table(struct gossip_store *store)
 {
     if (store->ops->explain != builtin_store_explain)

@@ -29,7 +29,12 @@ struct builtin_store {
     const char *(*explain)(struct gossip_store *store);
     int (*check_process)(struct gossip_store *store);
     enum store_files (*files)(struct gossip_store *store, bool looks); /* NULL: it has none. */
+    bool (*is_removed)(struct gossip_store *store);                    /* Likewise. */
 };
+
+/* Whether no start would find what the store saves now, because its files were removed with their
+ * directory. This looks anew, which takes one system call. */
+bool builtin_store_is_removed(struct gossip_store *store);
 
 /* The state that the store knows. If looks, it first looks anew and rescues, which can take long.
  */

@@ -82,6 +82,13 @@ static bool has_directory_moved(struct sqlite_names *names)
            (look_up(&names->parent) != NAME_OURS || look_up(&names->home) != NAME_OURS);
 }
 
+bool sqlite_names_are_removed(struct sqlite_names *names)
+{
+    return names->is_watching && names->state <= STORE_FILES_MOVED &&
+           (names->state == STORE_FILES_MOVED || is_directory_removed(names)) &&
+           sqlite_names_are_lost(names);
+}
+
 /* Opens the directory of an absolute path. */
 static int watch(struct watched_name *watched, const char *path, struct explanation *explanation)
 {

@@ -51,4 +51,7 @@ enum store_files sqlite_names_look(struct sqlite_names *names, struct sqlite_roo
 /* Whether the database or the log has lost its name. Neither waits nor rescues. */
 bool sqlite_names_are_lost(struct sqlite_names *names);
 
+/* Whether the files have gone with their directory, so that no rescue follows. */
+bool sqlite_names_are_removed(struct sqlite_names *names);
+
 #endif

@@ -237,6 +237,11 @@ static enum store_files wrapped_files(struct gossip_store *store, bool looks)
     return builtin_store_files(((struct wrapper *)store)->inner, looks);
 }
 
+static bool wrapped_is_removed(struct gossip_store *store)
+{
+    return builtin_store_is_removed(((struct wrapper *)store)->inner);
+}
+
 static void wrapped_close(struct gossip_store *store)
 {
     struct gossip_store *inner = wrapper_of(store)->inner;
@@ -256,11 +261,9 @@ void wrapper_start(struct wrapper *wrapper, struct gossip_store *inner, wrapper_
                                         .close = wrapped_close},
                                 .inner = inner,
                                 .around = around};
-    wrapper->builtin = (struct builtin_store){{&wrapper->ops},
-                                              gossip_store_table(inner),
-                                              wrapped_explain,
-                                              wrapped_check_process,
-                                              wrapped_files};
+    wrapper->builtin = (struct builtin_store){{&wrapper->ops}, gossip_store_table(inner),
+                                              wrapped_explain, wrapped_check_process,
+                                              wrapped_files,   wrapped_is_removed};
     if (abilities & GOSSIP_STORE_EVENTS) {
         wrapper->ops.read = wrapped_read;
         wrapper->ops.follow = wrapped_follow;

@@ -379,14 +379,24 @@ class DirectoryTest(Fixture):
         node.wait_line("event=directory-gone")
         self.assertEqual(node.end()[0], OK)
 
-    def test_a_node_whose_directory_is_removed_warns_and_goes_on(self):
+    def test_a_node_whose_directory_is_removed_takes_writes_only_beside_a_member(self):
         directory, node = self.started_with_key()
-        writer = Writer(str(directory))
-        writer.await_more()
-        shutil.rmtree(directory)
-        node.wait_line("event=directory-gone")
-        writer.await_more()
-        self.assertEqual(node.end()[0], OK)
+        other = self.init("other", cluster=str(directory / "cluster.key"))
+        with contextlib.closing(Connection(str(directory))) as connection:
+            def put(key):
+                connection.request("PUT", "/v1/value?key=" + key, "v")
+                answer = connection.getresponse()
+                return answer.status, answer.read().decode()
+
+            self.assertEqual(put("before")[0], 200)
+            shutil.rmtree(directory)
+            status, said = put("nowhere")
+            self.assertEqual(status, 507)
+            self.assertIn("directory was removed", said)
+            self.start(other, "--join", node.address)
+            wait_until(lambda: put("beside")[0] == 200, "a member is heard")
+        wait_until(lambda: gossip("keys", "--dir", other).out.split() == [b"before", b"beside", b"first"], "the member has all")
+        self.assertEqual(node.end()[0], INPUT_OUTPUT)
         self.assertFalse(directory.exists())
 
     def test_a_node_whose_directory_is_renamed_warns_and_keeps_its_writes(self):

@@ -1,6 +1,7 @@
 """One suite for Node and connect(), plain and with asyncio."""
 
 import asyncio
+import dataclasses
 import gc
 import os
 import threading
@@ -117,6 +118,9 @@ def test_once(node):
 def test_a_value_expires(node):
     view = node.view()
     node.put("stays", b"", ttl=3600)
+    value = node.get("stays")
+    assert (value.ttl.total_seconds(), len(dataclasses.astuple(value))) == (3600, 4)
+    assert value == gossip_node.Value(value.all, value.context) and gossip_node.Value([b""], "").ttl is None
     node.put("goes", b"", ttl=0.0001)
     until(lambda: list(view) == ["stays"])
 

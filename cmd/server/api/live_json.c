@@ -94,6 +94,7 @@ static void add_authors(const struct subject *subject, struct text *text)
         json_put_string(text, "name", names_get(subject->names, i));
         json_put_hex(text, "id", author.id, GOSSIP_ID_SIZE);
         json_put_hex(text, "key", author.key, GOSSIP_ID_SIZE);
+        json_put_flag(text, "former", names_is_former(subject->names, i));
         json_close(text);
     }
     json_close_list(text);

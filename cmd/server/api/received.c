@@ -192,15 +192,15 @@ bool api_await_left(const struct subject *subject, struct api_wait *wait,
 
     wait->dot = host_departure(subject->gossip);
     if (!subject->transport) {
-        refuse_leave(
-            subject, 503, EXIT_NO_NODE,
-            wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
-                               : "this node has left already, and is not running",
-            wait->dot.seq == 0
-                ? "start it with `gossip node{dir}`, or run `gossip remove` at another node"
-                : "if `gossip members` at another node does not show that, start "
-                  "this one and repeat the command",
-            response);
+        refuse_leave(subject, 503, EXIT_NO_NODE,
+                     wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
+                                        : "this node has left already, and is not running",
+                     wait->dot.seq == 0
+                         ? "start it with `gossip node{dir}`, or, if it will never run again, run "
+                           "`gossip remove` at another node"
+                         : "if `gossip members` at another node does not show that, start "
+                           "this one and repeat the command",
+                     response);
         return false;
     }
     if (wait->dot.seq == 0) {

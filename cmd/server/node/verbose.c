@@ -188,6 +188,9 @@ void verbose_run(struct verbose *verbose)
     if (verbose->waiting[MESSAGE_PULLING] + verbose->waiting[MESSAGE_CLOCK_SAVED] > 0 &&
         names_of(verbose->gossip, &names) < 0)
         names = NULL;
+    /* Without memory for this, a long clock only shows other entries. */
+    if (names)
+        (void)names_fold(names, verbose->gossip, FOLD_NONE);
     for (size_t i = 0; i < verbose->count; i++)
         write_line(verbose, names, &verbose->activities[i]);
     if (names)

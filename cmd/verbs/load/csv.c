@@ -514,6 +514,14 @@ bool load_csv_next(struct load_csv *csv, struct json_values *row)
         if (read_row(csv, row))
             return true;
     }
+    if (input->fault[0] && csv->comment != 0 && input->source->has_no_header) {
+        size_t size = strlen(input->fault);
+
+        snprintf(input->fault + size, sizeof(input->fault) - size,
+                 "; if line %" PRIu64 " is a comment, leave such lines out with `grep -v '^#'`, "
+                 "because a key may begin with #",
+                 csv->comment);
+    }
     if (input->fault[0] || csv->titles == 0 || csv->separator)
         return false;
     return refuse_without_header(csv);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/advice.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "gossip/format/frame.h"
@@ -51,12 +52,24 @@ static bool finish_row(struct load_input *input, struct json_values *row)
     return !input->fault[0];
 }
 
+static bool is_backup(struct load_input *input)
+{
+    static const char mark[] = "SQLite format 3";
+
+    for (size_t i = 0; i < sizeof(mark); i++)
+        if (load_input_peek(input, i) != mark[i])
+            return false;
+    return true;
+}
+
 static void choose_format(struct load_file *file)
 {
     struct load_input *input = &file->input;
     const struct load_source *source = input->source;
 
     input->number = 1;
+    if (is_backup(input))
+        load_input_refuse(input, "this is a database; if it is a node's backup, " COPY_VALUES);
     if (source->format == FORMAT_ENV)
         file->format = FORMAT_ENV;
     else

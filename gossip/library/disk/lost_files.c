@@ -3,6 +3,7 @@
 #include "gossip/base/least.h"
 #include "gossip/library/disk/read_only.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/writes/queue.h"
 
 enum { LOOK_MS = 250, PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 16000 };
 
@@ -34,4 +35,21 @@ uint64_t lost_files_deadline_ms(const struct gossip *gossip)
 {
     return gossip->lost_files.known == STORE_FILES_STRANDED ? gossip->lost_files.look_ms
                                                             : UINT64_MAX;
+}
+
+bool lost_files_refuse_writes(const struct gossip *gossip)
+{
+    const struct peers *peers = &gossip->node->peers;
+
+    for (size_t i = 0; i < peers->met_count; i++)
+        if (peer_is_there(peers->items[peers->met[i]]))
+            return false;
+    return builtin_store_is_removed(gossip->options.store);
+}
+
+void lost_files_guard(struct gossip *gossip)
+{
+    if (gossip->next != NULL && lost_files_refuse_writes(gossip) &&
+        queue_refuse_waiting(gossip, GOSSIP_ERR_FULL))
+        gossip->lost_files.has_refused = true;
 }

@@ -75,11 +75,12 @@ function showRates(answer) {
   });
 }
 
-// By name, as `gossip clock` prints it. In a clock that is shortened, the author called first leads.
+// By name, as `gossip clock` prints it. In a clock that is shortened, the author called first leads,
+// and former authors come last.
 function sortedClock(authors, counters, most, first) {
-  const entries = authors.map(({name}, index) => ({name, counter: counters[index]})).filter(({counter}) => counter > 0)
+  const entries = authors.map(({name, former}, index) => ({name, former: !!former, counter: counters[index]})).filter(({counter}) => counter > 0)
     .sort((a, b) => a.name < b.name ? -1 : 1);
-  if (entries.length > most) entries.sort((a, b) => (b.name === first) - (a.name === first));
+  if (entries.length > most) entries.sort((a, b) => (b.name === first) - (a.name === first) || a.former - b.former);
   return clockText(entries, entries.map(({counter}) => counter), most);
 }
 
