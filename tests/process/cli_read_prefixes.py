@@ -85,14 +85,14 @@ class PrefixesTest(SidecarFixture):
                 name = route["operationId"].removesuffix("Array")
                 names = [each["name"] for each in route.get("parameters", []) if each.get("in") == "query"]
                 usual = {"key": "cart/a" if method in ("put", "delete") else "price/pen", "prefix": "price/", "range": "b:1..b:3",
-                         "a": "n1:1", "b": "n1:2", "clock": "n1:1", "timeout_ms": "1"}
+                         "a": "n1:1", "b": "n1:2", "clock": "n1:1"}
                 usual = {argument: text for argument, text in usual.items() if argument in names}
                 body = {"getMany": "price/pen\n", "putMany": "cart/a\tv\n", "put": "v"}.get(name)
                 tries = [usual, {}, {"key": "price/"}, {"prefix": "price/"}] + [
                     {**usual, argument: text} for argument, text in itertools.product(names, TEXTS)
                     if name in OPEN and argument not in ("timeout_ms", "received_by", "context", "complete")]
                 for arguments in tries:
-                    if name in ("wait", "watch", "put", "delete", "putMany") and "timeout_ms" in names:
+                    if name == "wait":
                         arguments = {"timeout_ms": "1", **arguments}
                     status, seen = self.see(method.upper(), f"{path}?{urlencode(arguments)}", body)
                     self.assertNotIn(FOREIGN, seen, (method, path, arguments))
