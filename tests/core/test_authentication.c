@@ -225,7 +225,7 @@ GUARD(new_node_withholds_the_secret_that_it_was_made_with)
     OK(gossip_node_create(&config, &node));
     assert_true(keyring_find(&node->keyring, &cluster->renewal)->is_withheld);
     node->step.box_counter = 1;
-    OK(records_first_note_same(node, &(struct peer){.records_first.sweeps = 1}));
+    OK(records_first_note_same(node, &(struct peer){.records_first.passes = 1}));
     assert_false(keyring_find(&node->keyring, &cluster->renewal)->is_withheld);
     gossip_node_destroy(node);
     config.options.store->ops->close(config.options.store);

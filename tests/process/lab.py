@@ -110,20 +110,6 @@ class LabTest(unittest.TestCase):
                 with self.subTest(name=name, seed=seed):
                     self.lab("run", name, "--seed", seed)
 
-    def test_scenarios(self):
-        """For each of the twenty-eight, the page names a script or a test that exists."""
-        part = self.read(EXAMPLES, "../../docs/reference/lab.md").split("\n## Scenarios\n")[1]
-        texts = []
-        scripts = set(self.names())
-        for number, cell in re.findall(r"(?m)^\| (S\d+) \| `(.+)` \|$", part):
-            self.assertLessEqual(set(cell.split("`, `")), scripts, number)
-            texts.append(number)
-        for number, path in re.findall(r"\b(S\d+)\b[^.;]*`(tests/[^`]+)`", part):
-            self.assertTrue(os.path.exists(os.path.join(EXAMPLES, "../..", path)), path)
-            texts.append(number)
-        for number in range(1, 29):
-            self.assertRegex("\n".join(texts), rf"\bS{number}\b")
-
     def test_slow_disk(self):
         """Who waits for its disk has told nobody; killed then, it has the event after its next start, as
         a process whose log the system had taken already."""

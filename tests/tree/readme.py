@@ -57,6 +57,11 @@ RUN_ELSEWHERE = {
     "scripts/test": "runs this",
     "scripts/test all": "runs this",
 }
+# The README goes on from scripts/dev, and its reader fills in what that has printed.
+FILLED_IN = {
+    "cd /tmp/gossip-dev-XXXXXX": "gossip dev >../dev.log 2>&1 & until grep -qs Ctrl-C ../dev.log; do sleep 0.1; done; cd ../gossip-dev-*",
+    "kill -9 PID; sleep 1": "kill -9 $(awk '/kill -9/ { print $3 }' ../dev.log); sleep 1",
+}
 SHELL_LANGUAGES = {"sh", "bash", "shell"}
 NOT_CHECKED = "# not checked"
 CHECKED_BY = "# checked by "
@@ -185,7 +190,7 @@ def session_script(steps):
                 "true",
             ]
         else:
-            script.append(step.command)
+            script.append(FILLED_IN.get(step.command, step.command))
         # The exit status stays what it was, for `echo $?`.
         script.append(f"status=$?; printf '\\n{MARK}{index} %d\\n' $status; "
                       "(exit $status)")

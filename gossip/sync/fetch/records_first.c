@@ -9,7 +9,7 @@
 enum {
     /* A digest lists only LISTED records, and may get lost. So we go through all the peer's records
      * this many times before we conclude that we need none. */
-    SWEEPS = 3,
+    PASSES = 3,
     /* After so many answers in a row without a record that we can take, we stop waiting for one. */
     FRUITLESS_MAX = 4,
     LISTED = 20,
@@ -17,7 +17,7 @@ enum {
 
 void records_first_begin(struct peer *peer)
 {
-    peer->records_first = (struct records_first){.sweeps = SWEEPS};
+    peer->records_first = (struct records_first){.passes = PASSES};
 }
 
 void records_first_note_secret(struct gossip_node *node, struct peer *peer, uint32_t generation)
@@ -25,7 +25,7 @@ void records_first_note_secret(struct gossip_node *node, struct peer *peer, uint
     if (peer->records_first.generation >= generation)
         return;
     peer->records_first = (struct records_first){
-        .sweeps = SWEEPS, .generation = generation, .after = node->step.box_counter};
+        .passes = PASSES, .generation = generation, .after = node->step.box_counter};
     peer_want_exchange(&node->peers, peer);
 }
 
@@ -60,10 +60,10 @@ int records_first_note_list(struct gossip_node *node, struct peer *peer,
     if (!counts(node, peer))
         return GOSSIP_OK;
     if (needed > 0 && state->fruitless < FRUITLESS_MAX) {
-        state->sweeps = SWEEPS;
+        state->passes = PASSES;
         return GOSSIP_OK;
     }
-    if (list->last == NULL && (list->first == NULL || --state->sweeps == 0))
+    if (list->last == NULL && (list->first == NULL || --state->passes == 0))
         return finish(node, peer);
     if (state->generation != 0)
         records_first_hurry(node, peer);
@@ -75,7 +75,7 @@ void records_first_hurry(struct gossip_node *node, struct peer *peer)
     size_t lists = node->records.count / LISTED + 2;
 
     if (peer_wants_exchange(peer) ||
-        peer->records_first.hurried++ > (SWEEPS + FRUITLESS_MAX) * lists)
+        peer->records_first.hurried++ > (PASSES + FRUITLESS_MAX) * lists)
         return;
     if (peer->pull.open) {
         peer->pull.again = true;

@@ -16,7 +16,7 @@ void records_first_note_secret(struct gossip_node *node, struct peer *peer, uint
 /* Whether the peer's events must wait. */
 static inline bool records_first_waits(const struct peer *peer)
 {
-    return peer->records_first.sweeps > 0;
+    return peer->records_first.passes > 0;
 }
 
 /* Call these for a digest that shows the same records as ours; and for the list of records in

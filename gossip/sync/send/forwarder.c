@@ -10,8 +10,8 @@ enum {
     LEASE_MS = 30000,
     /* The monitor begins an exchange with a peer at most this often, at a random time in the
      * spread. */
-    SWEEP_PAUSE_MS = 2000,
-    SWEEP_SPREAD_MS = 300,
+    FOLLOW_UP_PAUSE_MS = 2000,
+    FOLLOW_UP_SPREAD_MS = 300,
 };
 
 static bool is_own_of(const struct gossip_node *node, const struct peer *writer, uint32_t author)
@@ -66,8 +66,8 @@ void forwarder_note_pass(struct gossip_node *node, struct peer *writer,
         begin_passing(node, writer, find_own_of(node, writer, author), first);
 }
 
-static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t author,
-                  uint64_t seq)
+static void follow_up(struct gossip_node *node, const struct peer *writer, uint32_t author,
+                      uint64_t seq)
 {
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
@@ -76,8 +76,8 @@ static void sweep(struct gossip_node *node, const struct peer *writer, uint32_t 
             gossip_vclock_get(&peer->holdings.clock, author) >= seq)
             continue;
         peer_plan_check(&node->peers, peer,
-                        most(node->now_ms, peer->asked_ms + SWEEP_PAUSE_MS) +
-                            random_below(&node->random, SWEEP_SPREAD_MS));
+                        most(node->now_ms, peer->asked_ms + FOLLOW_UP_PAUSE_MS) +
+                            random_below(&node->random, FOLLOW_UP_SPREAD_MS));
     }
 }
 
@@ -93,7 +93,7 @@ int forwarder_answer(struct gossip_node *node, struct peer *writer, struct forwa
     else if (author != NO_AUTHOR || get_fixed(question.author, 8) == 0) /* Not for a train. */
         writer->lease.until_ms = 0;
     if (question.step == FORWARD_CHECK && have > 0 && !node->authors.items[author]->came_light)
-        sweep(node, writer, author, least(have, question.seq));
+        follow_up(node, writer, author, least(have, question.seq));
     return fitness_send(
         node, writer,
         (struct forward_message){question.step + FORWARD_ANSWER, question.author, have});

@@ -8,7 +8,7 @@
  *
  * So the receiver acks a light push at once, and the sender repeats it twice if no ack comes
  * (flow.h). Neither of them wakes. But a writer may die before it repeats, and a forwarder may
- * leave a node out. So each node that has got a light push asks its neighbour in the ring of keys
+ * leave a node out. So each node that has got a light push asks the next peer in the ring of keys
  * for a receipt, and begins an exchange if that lacks something.
  *
  * THE STATES
@@ -22,7 +22,7 @@
  *      a peer. An experiment that switches a mechanism off gets none.
  *   2. An ack only stops the repeats to its sender. It never counts as a receipt.
  *   3. Whatever goes wrong wakes the node, so exchanges still guarantee the delivery.
- *   4. The forwarder cannot be trusted to check its own neighbour. So the writer makes that peer
+ *   4. The forwarder cannot be trusted to check the peer after it. So the writer makes that peer
  *      its monitor if it can, and the next one in the ring checks it too.
  *
  * light_check() asserts the states.
@@ -42,12 +42,12 @@ bool light_is_small(const struct gossip_node *node, uint64_t bytes);
 bool light_suits(const struct gossip_node *node, uint64_t bytes);
 
 /* A light push of this author's events has left, or has come from source (else NULL). Plans the
- * check of our neighbours in the ring. */
+ * check of the adjacent peers in the ring. */
 void light_note_push(struct gossip_node *node, const struct peer *source,
                      const uint8_t *author_key);
 
-/* We have had to pull small events from source. Our neighbours in the ring may lack them too, and
- * behind NATs no other path may be open. So they learn of them at once. */
+/* We have had to pull small events from source. The adjacent peers in the ring may lack them too,
+ * and behind NATs no other path may be open. So they learn of them at once. */
 void light_note_missed(struct gossip_node *node, uint32_t source);
 
 /* Whether light pushes may explain a difference from peer that an exchange shows now. */
