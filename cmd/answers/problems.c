@@ -368,7 +368,7 @@ bool problems_is_ready(const struct subject *subject, struct text *ret_reason)
         problem_text(&public, PROBLEM_LEFT, true, ret_reason);
     else if (host_is_leaving(subject->gossip))
         problem_text(&public, PROBLEM_LEAVING, true, ret_reason);
-    else if (stats.read_only)
+    else if (stats.read_only || host_keeps_no_writes(subject->gossip))
         problem_text(&public, PROBLEM_READ_ONLY, true, ret_reason);
     else if (subject_is_out(subject, gossip_identity_key(subject->identity)))
         problem_text(&public, PROBLEM_EVICTED, true, ret_reason);

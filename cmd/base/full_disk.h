@@ -20,11 +20,13 @@
 #define UNKEPT                                                                                     \
     "the node's directory was removed, and no other member is heard that could keep a write"
 #define UNKEPT_REMEDY                                                                              \
-    "if the directory was moved to another volume, start the node there; if it is lost, this "     \
+    "if the directory was moved to another volume, stop this process, and start the node there; "  \
+    "if it is lost, this "                                                                         \
     "process may have the only copy, so let a member catch up before you stop it"
 
 #define DIRECTORY_GONE_REMEDY                                                                      \
-    "if the directory was renamed, give it its name back, or start the node with the new one; if " \
-    "it was removed, let other members catch up before you stop the node"
+    "if the directory was renamed, give it its name back, or restart the node with the new one, "  \
+    "as also after a move to another volume; if it was removed, let other members catch up "       \
+    "before you stop the node"
 
 #endif

@@ -393,11 +393,29 @@ class DirectoryTest(Fixture):
             status, said = put("nowhere")
             self.assertEqual(status, 507)
             self.assertIn("directory was removed", said)
+            connection.request("GET", "/readyz")
+            answer = connection.getresponse()
+            self.assertEqual((answer.status, b"directory was removed" in answer.read()), (503, True))
             self.start(other, "--join", node.address)
             wait_until(lambda: put("beside")[0] == 200, "a member is heard")
         wait_until(lambda: gossip("keys", "--dir", other).out.split() == [b"before", b"beside", b"first"], "the member has all")
         self.assertEqual(node.end()[0], INPUT_OUTPUT)
         self.assertFalse(directory.exists())
+
+    def test_a_member_fetches_all_from_a_node_that_has_only_started(self):
+        for lose in shutil.rmtree, lambda path: os.rename(path, f"{path}.new"):
+            name = "removed" if lose is shutil.rmtree else "renamed"
+            directory = self.init(name)
+            other = self.init(name + "-peer", cluster=directory + "/cluster.key")
+            node = self.start(directory)
+            self.check(gossip("put", "--dir", directory, "k", "v"), OK)
+            node.end()
+            node = self.start(directory)
+            lose(directory)
+            self.start(other, "--join", node.address)
+            wait_until(lambda: gossip("get", "--dir", other, "k").code == OK, "the member has the value")
+            self.check(gossip("put", "--dir", other, "--received-by", "1", "more", "v"), OK)
+            self.assertEqual(node.end()[0], OK)
 
     def test_a_node_whose_directory_is_renamed_warns_and_keeps_its_writes(self):
         directory, node = self.started_with_key()
