@@ -117,6 +117,7 @@ def laptop_joins(site, start_proxy):
     assert f"{URL} is in use" in laptop.gossip("status").stdout
     assert f'gossip_websocket_state{{url="{URL}",state="in-use"}} 1' in laptop.run(
         f"curl -s --unix-socket {laptop.directory}/api.sock http://node/metrics")
+    assert 'gossip_websocket_callers{kind="member"} 1' in hub.run(f"curl -s --unix-socket {hub.directory}/api.sock http://node/metrics")
     assert "is a gossip node's port" in laptop.run(f"curl -sf --noproxy '*' --cacert {site.place}/c.pem https://{HUB}/gossip")
     assert "level=warn" not in laptop.log(), laptop.log()
     hub.kill()

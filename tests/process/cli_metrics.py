@@ -203,6 +203,8 @@ class MetricsTest(CommandFixture):
         text = ask(first, "/metrics").body
         figures = read_figures(text)
         shown = {name: (kind, labels_of(figures, name)) for name, kind in read_kinds(text).items()}
+        # Only a node with a WebSocket has these, and blocked_udp.py looks at them.
+        shown |= {"gossip_websocket_state": ("gauge", "url,state"), "gossip_websocket_callers": ("gauge", "kind")}
         self.assertEqual(read_document(), shown)
 
     def test_alerts(self):

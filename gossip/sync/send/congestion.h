@@ -67,6 +67,9 @@ void congestion_guess(struct congestion *congestion, uint64_t near_ms);
 /* Call this when the peer has answered probes, but nothing else arrives (RFC 9002, 7.6). */
 void congestion_doubt(struct congestion *congestion);
 
+/* The path is known to carry this window. What was sent so far says nothing against that. */
+void congestion_widen(struct congestion *congestion, uint64_t window, uint64_t sent);
+
 void congestion_note_rtt(struct congestion *congestion, uint64_t rtt_ms);
 void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint64_t bytes,
                            uint64_t sent_ms, uint64_t now_ms);

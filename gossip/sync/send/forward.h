@@ -51,6 +51,9 @@ bool forward_may_be_light(const struct gossip_node *node, uint64_t bytes);
  * would drown the search for a forwarder. */
 bool forward_is_sought(const struct gossip_node *node);
 
+/* Returns true once for each new forwarder. */
+bool forward_take_change(struct gossip_node *node);
+
 /* Peer asks for an author's events from first on. Returns whether it must get them elsewhere. */
 bool forward_withholds(struct gossip_node *node, struct peer *peer, uint32_t author,
                        uint64_t first);
