@@ -247,7 +247,8 @@ static void test_notices(void **state)
          "recover --force\""},
         {GOSSIP_NOTICE_NAMESAKE, 2,
          "level=warn event=namesake node=n2 address=127.0.0.1:7002 next=\"tell them apart by their "
-         "keys; if one has replaced the other, there is nothing to do\" key=0000000000000002"},
+         "keys; if the older one is gone for good, as after a lost volume, remove it by its key "
+         "with gossip remove\" key=0000000000000002"},
         {GOSSIP_NOTICE_EVICTED, 0,
          "level=error event=evicted next=\"ask whoever has the cluster's key; to take part again, "
          "stop the node and run gossip join: in its directory if it was only removed, else in a "

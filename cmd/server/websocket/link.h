@@ -11,7 +11,7 @@
 #define CMD_WEBSOCKET_LINK_H
 
 #include "cmd/answers/subject.h"
-#include "cmd/server/node/joins.h"
+#include "cmd/server/websocket/host.h"
 #include "cmd/server/websocket/stream.h"
 
 struct link {
@@ -49,14 +49,12 @@ struct link {
     size_t told_count;
 };
 
-/* What a link needs to run. Without a gossip it only stays connected, and has no joins or log. */
+/* What a link needs to run. If host is all zero, it only stays connected. */
 struct link_world {
     int epoll;
     int wake;
     struct splitmix *random;
-    struct gossip *gossip;
-    const struct joins *joins;
-    struct log *log;
+    struct websocket_host host;
 };
 
 /* Returns when it must run again. */

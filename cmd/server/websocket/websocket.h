@@ -8,7 +8,7 @@
 #define CMD_WEBSOCKET_H
 
 #include "cmd/answers/subject.h"
-#include "cmd/server/node/joins.h"
+#include "cmd/server/websocket/host.h"
 
 struct websocket;
 
@@ -22,10 +22,9 @@ int websocket_open(int listener, struct gossip_transport **transport,
 bool websocket_add_url(struct websocket *websocket, const char *url, bool is_invited,
                        const uint8_t *member, uint64_t delay_ms);
 
-/* Call this in each turn. Without a gossip, joins and a log, it only keeps the URLs connected. In
+/* Call this in each turn. If host is all zero, it only keeps the URLs connected. In
  * these three functions, websocket may be NULL. */
-void websocket_run(struct websocket *websocket, struct gossip *gossip, const struct joins *joins,
-                   struct log *log);
+void websocket_run(struct websocket *websocket, struct websocket_host host);
 int websocket_timeout_ms(const struct websocket *websocket);
 const struct shown_websockets *websocket_shown(const struct websocket *websocket);
 
