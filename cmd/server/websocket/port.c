@@ -3,11 +3,11 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "cmd/base/now.h"
-#include "cmd/server/node/process.h"
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/format/datagram.h"
@@ -31,15 +31,19 @@ static bool poll_listener(struct websocket_port *port)
                      &(struct epoll_event){EPOLLIN, {.ptr = port}}) == 0;
 }
 
+/* The store and the API must still find descriptors. */
+static size_t count_places(void)
+{
+    struct rlimit limit = {.rlim_cur = PORT_PLACES_MAX};
+
+    (void)getrlimit(RLIMIT_NOFILE, &limit);
+    return least(limit.rlim_cur / 2, PORT_PLACES_MAX);
+}
+
 bool port_open(struct websocket_port *port, int listener, int epoll, uint64_t seed)
 {
-    /* The store and the API must still find descriptors. */
     *port = (struct websocket_port){
-        listener,
-        epoll,
-        {seed},
-        .due_ms = UINT64_MAX,
-        .places = listener < 0 ? 0 : least(process_descriptors_max() / 2, PORT_PLACES_MAX)};
+        listener, epoll, {seed}, .due_ms = UINT64_MAX, .places = listener < 0 ? 0 : count_places()};
     return listener < 0 || poll_listener(port);
 }
 
