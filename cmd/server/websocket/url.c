@@ -70,7 +70,7 @@ const char *url_read(const char *text, struct url *ret_url)
 
 const char *url_check_for_invitation(const char *text)
 {
-    struct url url;
+    struct url url = {0};
     const char *fault = url_read(text, &url);
 
     return !fault && url.is_link_local ? "it leads to a link-local address" : fault;
