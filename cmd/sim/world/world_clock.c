@@ -35,11 +35,14 @@ struct world_node *world_node_of_time(struct gossip_time *time)
  * leaves that node. */
 static uint64_t time_monotonic_ms(struct gossip_time *time)
 {
-    const struct world_node *node = world_node_of_time(time);
+    struct world_node *node = world_node_of_time(time);
     uint64_t now_ms = most(node->world->now_ms, node->busy_until_ms) +
                       (node->disk == NULL ? 0 : virtual_disk_delay(node->disk));
 
-    return node->clock.monotonic_ms + passed_at(node, now_ms);
+    /* A drift that changes meanwhile must not take back what the node has read. */
+    node->clock.read_ms =
+        most(node->clock.read_ms, node->clock.monotonic_ms + passed_at(node, now_ms));
+    return node->clock.read_ms;
 }
 
 static uint64_t time_wall_ms(struct gossip_time *time)
