@@ -100,6 +100,10 @@ print(client.recv(100, socket.MSG_DONTWAIT).split()[1].decode())
 Settings = Mapping[str, str | list[str]] | None
 
 
+def has_module(name: str) -> bool:
+    return subprocess.run(["pkg-config", "--exists", name], check=False).returncode == 0
+
+
 def check_needs() -> None:
     """Names all that is missing at once. Without pkg-config, any library may be."""
     compiler = (shlex.split(os.environ.get("CC", "")) or ["cc"])[0]
@@ -109,10 +113,13 @@ def check_needs() -> None:
     for name, package in MODULES.items():
         if "pkg-config" in missing:
             packages.add(package)
-        elif subprocess.run(["pkg-config", "--exists", name], check=False).returncode != 0:
+        elif not has_module(name):
             missing[name] = package
             packages.add(package)
     if missing:
+        # The build succeeds without these headers, but its nodes then call no wss:// URL.
+        if "pkg-config" in missing or not has_module("libcurl"):
+            packages.add("libcurl4-openssl-dev")
         sys.exit(f"gossip-node is built from C, and this machine lacks {', '.join(missing)}. "
                  f"On Debian or Ubuntu:\n\n    sudo apt-get install {' '.join(sorted(packages))}\n")
 
