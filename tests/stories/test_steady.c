@@ -119,6 +119,18 @@ static void limit_prunes_early_only_in_a_hurry_and_only_what_is_read(struct stor
     }
 }
 
+/* A bulk load fills a small store between two periods. Once it is past the early level, only slices
+ * are left, and they are slow to make room for a compaction. */
+static void limit_sees_a_hurry_within_one_period(struct story *story)
+{
+    begin_steady(story, "store-max = 16MiB\nperiod = 1m\n");
+    host_note_streams(world_gossip(world, WRITER), UINT64_MAX);
+    write_some(4000, KEYS, 3000, 200);
+    assert_true(world_gossip(world, WRITER)->room.quota.pruned > 1000);
+    assert_in_range(node_of(WRITER)->floor.replaced, 0, KEYS);
+    story_end(story);
+}
+
 static void small_write_starts_no_count_of_all_keys(struct story *story)
 {
     const struct live_size *live_size;
@@ -142,6 +154,7 @@ static void small_write_starts_no_count_of_all_keys(struct story *story)
 GUARD(keep_waits_until_a_compaction_pays, WORLD_SQLITE)
 GUARD(budget_counts_what_the_store_keeps, WORLD_SQLITE)
 GUARD(limit_prunes_early_only_in_a_hurry_and_only_what_is_read, WORLD_SQLITE)
+GUARD(limit_sees_a_hurry_within_one_period, WORLD_SQLITE)
 GUARD(small_write_starts_no_count_of_all_keys, WORLD_SQLITE)
 
 int main(void)
@@ -150,6 +163,7 @@ int main(void)
         STORY_TEST(keep_waits_until_a_compaction_pays),
         STORY_TEST(budget_counts_what_the_store_keeps),
         STORY_TEST(limit_prunes_early_only_in_a_hurry_and_only_what_is_read),
+        STORY_TEST(limit_sees_a_hurry_within_one_period),
         STORY_TEST(small_write_starts_no_count_of_all_keys),
     };
 
