@@ -131,6 +131,18 @@ static void limit_sees_a_hurry_within_one_period(struct story *story)
     story_end(story);
 }
 
+static void limit_frees_room_for_the_next_compaction(struct story *story)
+{
+    enum { MANY_KEYS = 600 };
+
+    begin_steady(story, "store-max = 8MiB\n");
+    host_note_streams(world_gossip(world, WRITER), UINT64_MAX);
+    while (world_gossip(world, WRITER)->room.quota.pruned < MANY_KEYS)
+        write_some(AT_ONCE, MANY_KEYS, 250, 200);
+    assert_true(world_gossip(world, WRITER)->room.quota.pruned >= 8 * (uint64_t)MANY_KEYS);
+    story_end(story);
+}
+
 static void small_write_starts_no_count_of_all_keys(struct story *story)
 {
     const struct live_size *live_size;
@@ -155,6 +167,7 @@ GUARD(keep_waits_until_a_compaction_pays, WORLD_SQLITE)
 GUARD(budget_counts_what_the_store_keeps, WORLD_SQLITE)
 GUARD(limit_prunes_early_only_in_a_hurry_and_only_what_is_read, WORLD_SQLITE)
 GUARD(limit_sees_a_hurry_within_one_period, WORLD_SQLITE)
+GUARD(limit_frees_room_for_the_next_compaction, WORLD_SQLITE)
 GUARD(small_write_starts_no_count_of_all_keys, WORLD_SQLITE)
 
 int main(void)
@@ -164,6 +177,7 @@ int main(void)
         STORY_TEST(budget_counts_what_the_store_keeps),
         STORY_TEST(limit_prunes_early_only_in_a_hurry_and_only_what_is_read),
         STORY_TEST(limit_sees_a_hurry_within_one_period),
+        STORY_TEST(limit_frees_room_for_the_next_compaction),
         STORY_TEST(small_write_starts_no_count_of_all_keys),
     };
 
