@@ -13,9 +13,13 @@ import unittest
 from pathlib import Path
 from urllib.parse import urlencode
 
-from fixture import OK, PERMISSION, gossip, wait_until
+from fixture import OK, PATIENCE, PERMISSION, gossip, wait_until
 from set_back import set_back
 from sidecar import LINES, READER, SidecarFixture
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "python"))
+import gossip_node  # pylint: disable=wrong-import-position
 
 LIMITED = secrets.token_hex(16)
 FOREIGN = "hidden"  # Each foreign key, value and event has this word, and no request does.
@@ -128,6 +132,15 @@ class PrefixesTest(SidecarFixture):
             self.check(self.call(*words), OK)
         for words in ["get", "wage/ann"], ["keys"], ["keys", "price"], ["view"], ["watch"], ["undo", "--yes", "n1:1"], ["peers"]:
             self.check(self.call(*words), PERMISSION, err="under price/ or cart/")
+
+    def test_python_works_under_the_prefixes(self):
+        self.up()
+        self.do("put", "price/pen", "2")
+        with gossip_node.connect(self.url, token=LIMITED, timeout=PATIENCE) as node:
+            node.put("cart/a", b"1")
+            self.assertEqual((node.get("cart/a").data, node.view("price/")["price/pen"].data), (b"1", b"2"))
+            for call in lambda: node.get("wage/ann"), lambda: len(node.view()), node.peers:
+                self.assertRaisesRegex(gossip_node.Error, "under price/ or cart/", call)
 
 
 if __name__ == "__main__":

@@ -293,6 +293,12 @@ def test_a_token_gives_own_writes_at_another_node(place, node):
     assert take(node.events(timeout=PATIENCE), 10)[0] == take(other.events(timeout=PATIENCE), 10)[0]
 
 
+def test_peers_tell_their_round_trip(place, node):
+    assert node.peers() == []
+    place.start("n2", node)
+    until(lambda: [peer["name"] for peer in node.peers() if peer["round_trip_ms"] is not None] == ["n2"])
+
+
 def test_a_write_waits_for_copies(place, node, patient):
     with pytest.raises(gossip_node.Unconfirmed, match="It is written") as raised:
         node.put("k", b"v", once="a", received_by=1, timeout=0.02)
