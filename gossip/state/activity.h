@@ -13,9 +13,9 @@ enum activity_kind {
     ACTIVITY_EXCHANGE, /* One that we began has ended. */
     ACTIVITY_ANSWER,   /* We have answered one of a peer. */
     ACTIVITY_PULL,
-    ACTIVITY_SAVE, /* A commit has raised the clock. */
-    ACTIVITY_REFUSAL,
+    ACTIVITY_SAVE,     /* A commit has raised the clock. */
     ACTIVITY_GREETING, /* Its outcome is "hello" or "welcome". */
+    ACTIVITY_REFUSAL,  /* The last kind that the core tells. */
     ACTIVITY_UNSENT,   /* The server adds these: the system has refused to send. */
 };
 
