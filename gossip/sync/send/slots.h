@@ -8,6 +8,7 @@
  * Pushes. New events go to as many peers as the line can carry, and always to the same ones. The
  * others learn of them by exchanges. A peer that hears none of the chosen ones gets pushes too.
  * Without a forwarder, the first peer that gets pushes has the forwarder's claim to the line.
+ * Small events that overtake a transfer (flow.h) go to its peer in any case.
  *
  * Answers. A peer is served unless peers that it hears already pass on as much as the line carries.
  * A peer with a clearly better line takes the slot of a worse one. Peers that do not hear each
