@@ -18,8 +18,9 @@
  *   1. A line becomes narrow if the flows to most peers are congested together, if it has more than
  *      a second's work by its gauged rate (gauge.h) or by rate_max, or if direct pushes would
  *      exceed rate_max.
- *   2. A flow with little to send is no evidence. Neither is the time for which slow disks hold
- *      acks back (flow.h), nor an outage: a full line still brings something.
+ *   2. A flow is no evidence if it has little to send, or about the rate of its peer's line.
+ *      Neither is the time for which slow disks hold acks back (flow.h), nor an outage: a full line
+ *      still brings something.
  *   3. A line is wide again once direct pushes would have needed less than half of it for a while.
  *   4. Only a trial shows that a line has got better. A node that keeps writing tries direct pushes
  *      after two minutes, and then less and less often, but not while a flow is congested.
