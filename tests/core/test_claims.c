@@ -39,7 +39,7 @@ GUARD(broken_promise_frees_the_author_at_once)
 
 GUARD(only_a_much_faster_peer_may_challenge_a_source)
 {
-    enum { FASTER, HARDLY_FASTER, BARRED, CASES };
+    enum { FASTER, HARDLY_FASTER, BARRED, BEHIND_A_QUEUE, SPARED, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct peer *source = claim();
@@ -50,6 +50,8 @@ GUARD(only_a_much_faster_peer_may_challenge_a_source)
         source->least_ms = FAR_MS; /* The exchange by hand has taken no time. */
         memcpy(source->promise.race.author, author_of(n1, n2)->stored.id, GOSSIP_ID_SIZE);
         peer_of(n1, n3)->promise.challenge.barred_ms = why == BARRED ? n1->now_ms + 1 : 0;
+        peer_of(n1, n3)->last_ms = why == BEHIND_A_QUEUE ? 3 * FAR_MS : FAR_MS;
+        source->promise.challenge.spared_ms = why == SPARED ? n1->now_ms + 1 : 0;
         assert_int_equal(is_allowed(n3), why == FASTER);
     }
 }
@@ -60,18 +62,21 @@ GUARD(challenger_that_does_not_win_waits_ever_longer)
     struct peer *source = claim();
     struct peer *challenger = peer_of(n1, n3);
     uint64_t barred_ms = 0;
+    uint64_t spared_ms = 1;
 
     tell_rate(n2, NARROW_RATE);
     tell_rate(n3, 100 * NARROW_RATE);
     source->promise.race.rate = NARROW_RATE;
     source->least_ms = FAR_MS;
     for (int i = 0; i < 5; i++) {
-        challenger->promise.challenge.barred_ms = 0;
+        challenger->promise.challenge.barred_ms = source->promise.challenge.spared_ms = 0;
         assert_true(is_allowed(n3));
         assert_true(source->pull.open);
         assert_false(is_allowed(n3));
         assert_true(challenger->promise.challenge.barred_ms - n1->now_ms >= 2 * barred_ms);
         barred_ms = challenger->promise.challenge.barred_ms - n1->now_ms;
+        assert_true(source->promise.challenge.spared_ms >= n1->now_ms + 2 * spared_ms);
+        spared_ms = source->promise.challenge.spared_ms - n1->now_ms;
     }
 }
 
