@@ -32,12 +32,14 @@ struct world_node *world_node_of_time(struct gossip_time *time)
 }
 
 /* A node that has waited for its disk is ahead of the world, which catches up before anything
- * leaves that node. */
+ * leaves that node. So no answer can come between two saves of one step, as it would in reality.
+ * The clock therefore stands after the first save, or the node would take its peers for silent. */
 static uint64_t time_monotonic_ms(struct gossip_time *time)
 {
     struct world_node *node = world_node_of_time(time);
+    bool is_ahead = node->disk != NULL && node->saves <= node->awaited_saves + 1;
     uint64_t now_ms = most(node->world->now_ms, node->busy_until_ms) +
-                      (node->disk == NULL ? 0 : virtual_disk_delay(node->disk));
+                      (is_ahead ? virtual_disk_delay(node->disk) : 0);
 
     /* A drift that changes meanwhile must not take back what the node has read. */
     node->clock.read_ms =
