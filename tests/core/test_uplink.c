@@ -61,12 +61,47 @@ GUARD(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever)
     }
 }
 
+GUARD(small_event_needs_no_slot_to_overtake_an_answer)
+{
+    stall_flows(true);
+    uplink_judge(n1);
+    n1->uplink.capacity = 0;                /* So only one peer has a slot. */
+    n1->uplink.found_ms -= STORY_MINUTE_MS; /* It seeks no forwarder any more. */
+    put(n1, NULL);
+    assert_in_range(uplink_copies(n1), 0, 1);
+    for (size_t i = 0; i < n1->peers.count; i++)
+        assert_true(flow_awaits_light(n1->peers.items[i]));
+}
+
+/* Else a slow forwarder could make our line seem narrow, which would excuse it. */
+GUARD(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late)
+{
+    for (int is_late = 0; is_case(is_late, 2); is_late++) {
+        stall_flows(true);
+        n1->forwarding.state = FORWARDING_WATCHED;
+        n1->forwarding.forwarder = peer_of(n1, n2);
+        for (size_t i = 0; i < n1->peers.count; i++) {
+            struct peer *peer = n1->peers.items[i];
+
+            if (peer != node_forwarder(n1))
+                flow_reset(n1, peer);
+            peer_end_exchange(peer);
+            peer->asked_ms = n1->now_ms - STORY_SECOND_MS;
+            peer->last_ms = is_late || peer == node_forwarder(n1) ? 3 * FAR_MS : FAR_MS;
+        }
+        uplink_judge(n1);
+        assert_int_equal(uplink_is_narrow(n1), is_late);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(outage_is_no_evidence_of_a_narrow_line),
         GUARD_TEST(slow_disks_are_no_evidence),
         GUARD_TEST(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever),
+        GUARD_TEST(small_event_needs_no_slot_to_overtake_an_answer),
+        GUARD_TEST(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
