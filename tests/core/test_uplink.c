@@ -1,6 +1,7 @@
 /* What a node concludes about its own line. Each case tests one rule, in a halted world (halted.h).
  */
 #include "gossip/state/rtt.h"
+#include "gossip/sync/send/slots.h"
 #include "tests/core/halted_far.h"
 #include "tests/core/halted_talk.h"
 
@@ -94,6 +95,25 @@ GUARD(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late)
     }
 }
 
+/* n2 has told of the best line, but n3 takes all of ours. */
+GUARD(slow_flow_that_meets_a_queue_displaces_no_fast_one)
+{
+    for (int is_congested = 0; is_case(is_congested, 2); is_congested++) {
+        struct peer *fast;
+
+        stall_flows(true);
+        uplink_judge(n1);
+        fast = peer_of(n1, n3);
+        peer_of(n1, n2)->fitness.rate = RATE_WIDE;
+        peer_of(n1, n2)->flow->congested_ms = is_congested ? n1->now_ms : 0;
+        flow_reset(n1, peer_of(n1, n4));
+        fast->fitness.rate = NARROW_RATE;
+        OK(flow_add_part(n1, fast, REQUEST, false, large));
+        uplink_note_acked(n1, fast->flow, 10 * NARROW_RATE);
+        assert_int_equal(slots_keep_answer(n1, fast), is_congested);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -102,6 +122,7 @@ int main(void)
         GUARD_TEST(gauged_line_is_narrow_before_it_is_overrun_and_not_for_ever),
         GUARD_TEST(small_event_needs_no_slot_to_overtake_an_answer),
         GUARD_TEST(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late),
+        GUARD_TEST(slow_flow_that_meets_a_queue_displaces_no_fast_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
