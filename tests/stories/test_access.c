@@ -605,6 +605,9 @@ static void answer_that_does_not_flow_is_cut(struct story *story)
 
     assert_true(world_publish(world, SITE, payload, sizeof(payload)));
     assert_true(world_run_until(world, world_agrees, 5 * STORY_MINUTE_MS));
+    /* A peer may still be getting a second copy. */
+    for (unsigned i = 0; i < 60 && site->flows.first != NULL; i++)
+        world_run(world, STORY_SECOND_MS / 4);
     world_run(world, 5 * STORY_SECOND_MS); /* No slot is reserved any more. */
     assert_true(site->uplink.is_narrow);
     pull.wants[0] = (struct wire_want){
