@@ -69,8 +69,8 @@ enum gossip_limit {
     GOSSIP_RUNS_HELD = 256,
     GOSSIP_RUNS_BYTES = 8388608,
 
-    /* With so much memory in parts for all peers together, a node queues only a few light pushes.
-     */
+    /* With so much memory in parts for all peers together, a node queues no more, apart from a few
+     * light pushes for each peer. */
     GOSSIP_FLOWS_BYTES = 16777216,
     GOSSIP_RATE_LEAST = 2000, /* Of gossip_options.rate_max. */
 

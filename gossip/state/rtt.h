@@ -18,9 +18,6 @@ void peer_note_saves(struct peer *peer, uint64_t own_ms, uint64_t its_ms);
  * usual. */
 void peers_note_answer(struct peers *peers, struct peer *peer, uint64_t sent_ms, uint64_t now_ms);
 
-/* How much longer the last round trip was than the route and slow disks explain. */
-uint64_t peer_queue_ms(const struct peer *peer);
-
 /* How long to wait for an answer of peer. After that, what was sent counts as lost. */
 uint64_t peer_patience(const struct peer *peer);
 

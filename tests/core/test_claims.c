@@ -37,47 +37,85 @@ GUARD(broken_promise_frees_the_author_at_once)
     assert_true(is_allowed(n3));
 }
 
+/* n2 sends at the rate that it has told, and n3 has told this one. */
+static struct peer *claim_narrow(uint64_t rate)
+{
+    struct peer *source = claim();
+
+    tell_rate(n2, NARROW_RATE);
+    tell_rate(n3, rate);
+    source->promise.race.rate = NARROW_RATE;
+    source->least_ms = FAR_MS; /* The exchange by hand has taken no time. */
+    return source;
+}
+
 GUARD(only_a_much_faster_peer_may_challenge_a_source)
 {
-    enum { FASTER, HARDLY_FASTER, BARRED, BEHIND_A_QUEUE, SPARED, CASES };
+    enum { FASTER, HARDLY_FASTER, BARRED, IN_A_PAUSE, FAR_AND_UNTOLD, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        struct peer *source = claim();
-
-        tell_rate(n2, NARROW_RATE);
-        tell_rate(n3, why == HARDLY_FASTER ? 3 * NARROW_RATE / 2 : 10 * NARROW_RATE);
-        source->promise.race.rate = NARROW_RATE;
-        source->least_ms = FAR_MS; /* The exchange by hand has taken no time. */
-        memcpy(source->promise.race.author, author_of(n1, n2)->stored.id, GOSSIP_ID_SIZE);
+        claim_narrow(why == HARDLY_FASTER ? 3 * NARROW_RATE / 2 : 10 * NARROW_RATE);
         peer_of(n1, n3)->promise.challenge.barred_ms = why == BARRED ? n1->now_ms + 1 : 0;
-        peer_of(n1, n3)->last_ms = why == BEHIND_A_QUEUE ? 3 * FAR_MS : FAR_MS;
-        source->promise.challenge.spared_ms = why == SPARED ? n1->now_ms + 1 : 0;
+        n1->claims.challenge_ms = why == IN_A_PAUSE ? n1->now_ms + 1 : 0;
+        peer_of(n1, n3)->near_ms = STORY_SECOND_MS;
+        if (why == FAR_AND_UNTOLD)
+            peer_of(n1, n3)->fitness.rate = 0;
         assert_int_equal(is_allowed(n3), why == FASTER);
     }
+}
+
+/* Nodes of 0.6.0 tell no rate. */
+GUARD(source_is_judged_by_what_it_sends_if_the_own_line_has_room)
+{
+    enum { UNTOLD, TOO_HIGH, JUST_BEGUN, OWN_LINE, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *source = claim_narrow(10 * NARROW_RATE);
+
+        source->fitness.rate = why == UNTOLD ? 0 : RATE_WIDE;
+        source->near_ms = FAR_MS;
+        source->pull.begun_ms -= why == JUST_BEGUN ? 0 : 10 * STORY_SECOND_MS;
+        uplink_note_gauged(n1, why == OWN_LINE ? NARROW_RATE : 10 * NARROW_RATE);
+        assert_int_equal(is_allowed(n3), why < JUST_BEGUN);
+    }
+}
+
+/* Lets n3 challenge, so long after the last pause has ended. Returns for how long it is barred. */
+static uint64_t challenge_after(uint64_t calm_ms)
+{
+    struct challenge_entry *challenge = &peer_of(n1, n3)->promise.challenge;
+
+    challenge->barred_ms = 0;
+    n1->claims.challenge_ms = n1->now_ms - calm_ms;
+    assert_true(is_allowed(n3));
+    assert_true(is_allowed(n3)); /* For a further author. */
+    challenge->warm_ms = n1->now_ms;
+    assert_false(is_allowed(n3));
+    assert_true(challenge->barred_ms > n1->claims.challenge_ms);
+    return challenge->barred_ms - n1->now_ms;
 }
 
 /* It may have lied about its rate. */
 GUARD(challenger_that_does_not_win_waits_ever_longer)
 {
-    struct peer *source = claim();
-    struct peer *challenger = peer_of(n1, n3);
-    uint64_t barred_ms = 0;
-    uint64_t spared_ms = 1;
+    const struct peer *source = claim_narrow(100 * NARROW_RATE);
+    uint64_t first_ms = challenge_after(0);
 
-    tell_rate(n2, NARROW_RATE);
-    tell_rate(n3, 100 * NARROW_RATE);
-    source->promise.race.rate = NARROW_RATE;
-    source->least_ms = FAR_MS;
-    for (int i = 0; i < 5; i++) {
-        challenger->promise.challenge.barred_ms = source->promise.challenge.spared_ms = 0;
-        assert_true(is_allowed(n3));
-        assert_true(source->pull.open);
-        assert_false(is_allowed(n3));
-        assert_true(challenger->promise.challenge.barred_ms - n1->now_ms >= 2 * barred_ms);
-        barred_ms = challenger->promise.challenge.barred_ms - n1->now_ms;
-        assert_true(source->promise.challenge.spared_ms >= n1->now_ms + 2 * spared_ms);
-        spared_ms = source->promise.challenge.spared_ms - n1->now_ms;
-    }
+    for (int i = 1; i < 5; i++)
+        assert_int_equal(challenge_after(0), first_ms << i);
+    assert_true(source->pull.open);
+    assert_int_equal(challenge_after(STORY_HOUR_MS), first_ms);
+}
+
+GUARD(challenger_that_turns_us_away_keeps_no_other_waiting)
+{
+    claim_narrow(100 * NARROW_RATE);
+    tell_rate(n4, 100 * NARROW_RATE);
+    assert_true(is_allowed(n3));
+    assert_false(is_allowed(n4));
+    claims_end(n1, peer_of(n1, n3));
+    assert_false(is_allowed(n3));
+    assert_true(is_allowed(n4));
 }
 
 int main(void)
@@ -86,7 +124,9 @@ int main(void)
         GUARD_TEST(one_peer_is_asked_until_its_promise_ends),
         GUARD_TEST(broken_promise_frees_the_author_at_once),
         GUARD_TEST(only_a_much_faster_peer_may_challenge_a_source),
+        GUARD_TEST(source_is_judged_by_what_it_sends_if_the_own_line_has_room),
         GUARD_TEST(challenger_that_does_not_win_waits_ever_longer),
+        GUARD_TEST(challenger_that_turns_us_away_keeps_no_other_waiting),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

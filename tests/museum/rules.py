@@ -22,7 +22,7 @@ EARNS = {
     "LIGHT": ("bytes", 1.25), "REVIEWS": ("bytes", 1.05), "GATEWAY": ("latency", 5), "OVERTAKING": ("small latency", 1.15),
     "LEADERS": ("convergence", 1.3), "LEAVING": ("convergence", 1.3), "RACES": ("convergence", 5), "HOLDS": ("latency", 2),
     "ROUTINE": ("convergence", 1.15), "SLOW_MEETING": ("bytes", 1.05), "SLOW_PATIENCE": ("bytes", 1.1),
-    "SLOW_TURNS": ("convergence", 1.3), "SATED": ("latency", 2), "ONE_FLOW": ("latency", 2),
+    "SLOW_TURNS": ("convergence", 1.3), "SATED": ("latency", 2), "ONE_FLOW": ("latency", 2), "WARM_UP": ("convergence", 2),
 }
 
 

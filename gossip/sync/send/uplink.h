@@ -19,7 +19,7 @@
  *      a second's work by its gauged rate (gauge.h) or by rate_max, or if direct pushes would
  *      exceed rate_max. With a forwarder, one congested flow is enough if exchanges with other
  *      peers meet a queue too.
- *   2. A flow is no evidence if it has little to send, or about the rate of its peer's line.
+ *   2. A flow is no evidence if it has little to send, or about the rate of its peer's uplink.
  *      Neither is the time for which slow disks hold acks back (flow.h), nor an outage: a full line
  *      still brings something.
  *   3. A line is wide again once direct pushes would have needed less than half of it for a while.
