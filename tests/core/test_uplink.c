@@ -83,12 +83,13 @@ GUARD(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late)
         n1->forwarding.forwarder = peer_of(n1, n2);
         for (size_t i = 0; i < n1->peers.count; i++) {
             struct peer *peer = n1->peers.items[i];
+            bool is_forwarder = i == peer_of(n1, n2)->number;
 
-            if (peer != node_forwarder(n1))
+            if (!is_forwarder)
                 flow_reset(n1, peer);
             peer_end_exchange(peer);
             peer->asked_ms = n1->now_ms - STORY_SECOND_MS;
-            peer->last_ms = is_late || peer == node_forwarder(n1) ? 3 * FAR_MS : FAR_MS;
+            peer->last_ms = is_late || is_forwarder ? 3 * FAR_MS : FAR_MS;
         }
         uplink_judge(n1);
         assert_int_equal(uplink_is_narrow(n1), is_late);
