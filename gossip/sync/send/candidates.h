@@ -37,7 +37,4 @@ void candidates_bar(const struct gossip_node *node, struct peer *peer);
  * known. A node whose line has room needs only one, and does not search for long. NOMEM. */
 int candidates_seek(struct gossip_node *node);
 
-/* Whether that search may still find a peer. */
-bool candidates_may_answer(const struct gossip_node *node);
-
 #endif

@@ -47,10 +47,6 @@ bool forward_take(struct gossip_node *node, uint32_t author, uint64_t first, uin
  * not if NATs may have closed their paths, because a usual push makes them open those. */
 bool forward_may_be_light(const struct gossip_node *node, uint64_t bytes);
 
-/* Whether to push nothing for now. A very slow line has just been found full, and direct pushes
- * would drown the search for a forwarder. */
-bool forward_is_sought(const struct gossip_node *node);
-
 /* Returns true once for each new forwarder. */
 bool forward_take_change(struct gossip_node *node);
 

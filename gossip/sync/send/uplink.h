@@ -104,8 +104,7 @@ bool uplink_take_routine(struct gossip_node *node, enum routine routine, uint64_
 bool uplink_is_narrow(const struct gossip_node *node);
 bool uplink_is_very_narrow(const struct gossip_node *node);
 
-/* For how long a narrow line has been so, and for how long of that it has not been busy. */
-uint64_t uplink_narrow_ms(const struct gossip_node *node);
+/* For how long a narrow line has not been busy. */
 uint64_t uplink_idle_ms(const struct gossip_node *node);
 
 /* Whether there were new events for all peers in the last second. */
