@@ -419,6 +419,13 @@ bool address_equal(const struct gossip_address *a, const struct gossip_address *
     return a->port == b->port && memcmp(a->ip, b->ip, 16) == 0;
 }
 
+bool address_shares_router(const struct gossip_address *a, const struct gossip_address *b)
+{
+    bool is_global_ipv6 = (a->ip[0] & 0xe0) == 0x20; /* 2000::/3 */
+
+    return memcmp(a->ip, b->ip, is_global_ipv6 ? 8 : sizeof(a->ip)) == 0;
+}
+
 bool address_may_have_zone(const struct gossip_address *address)
 {
     static const uint8_t link_local[ZONE_OFFSET] = {0xfe, 0x80};

@@ -173,6 +173,10 @@ void address_write(const struct gossip_address *address, uint8_t ret_bytes[ADDRE
 void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_address);
 bool address_equal(const struct gossip_address *a, const struct gossip_address *b);
 
+/* Whether both seem to lie behind one router: they have the same IP address, or the same global
+ * prefix of 64 bits. A private prefix shows nothing, because a VPN may give it to all sites. */
+bool address_shares_router(const struct gossip_address *a, const struct gossip_address *b);
+
 /* Whether it is 0.0.0.0 or [::]. A datagram to these goes to the machine of its sender. */
 bool address_is_any(const struct gossip_address *address);
 

@@ -1,7 +1,12 @@
 /* Which forwarder a writer chooses, and when it gives that up. Each case tests one rule, in a
  * halted world (halted.h). */
+#include <arpa/inet.h>
+
 #include "gossip/sync/send/candidates.h"
 #include "gossip/sync/send/forward.h"
+#include "gossip/sync/send/forwarder.h"
+#include "gossip/sync/send/neighbours.h"
+#include "gossip/sync/send/spread.h"
 #include "tests/core/halted_far.h"
 
 GUARD(narrow_writer_sends_one_copy_to_the_wide_peer)
@@ -116,6 +121,46 @@ GUARD(good_work_on_single_events_ends_a_row_of_failures)
     assert_int_equal(n1->forwarding.failures, 0);
 }
 
+/* n2 forwards for n1, and n3 has answered one of its pushes with a prune. */
+GUARD(forwarder_heeds_the_prune_of_a_peer_behind_the_writers_router)
+{
+    static const struct {
+        const char *writer;
+        const char *peer;
+        bool has_pruned;
+        bool is_left_out;
+    } cases[] = {
+        {"::ffff:192.0.2.1", "::ffff:192.0.2.1", true, true},
+        {"::ffff:192.0.2.1", "::ffff:192.0.2.1", false, false},
+        {"::ffff:192.0.2.1", "::ffff:192.0.2.3", true, false},
+        {"2001:db8:0:1::1", "2001:db8:0:1:8000::3", true, true},
+        {"2001:db8:0:1::1", "2001:db8:0:2::3", true, false},
+        {"fd00::1", "fd00::3", true, false},
+    };
+
+    for (int i = 0; is_case(i, sizeof(cases) / sizeof(*cases)); i++) {
+        const uint8_t *author;
+        uint64_t boxes;
+
+        halt(4);
+        author = author_of(n2, n1)->stored.id;
+        forwarder_note_pass(n2, peer_of(n2, n1), author, UINT32_MAX);
+        if (cases[i].has_pruned) {
+            OK(neighbours_send(n3, peer_of(n3, n2)->number,
+                               &(struct wire_spread){.prune = author}));
+            assert_int_equal(carry(n3, n2, MESSAGE_SPREAD), GOSSIP_DATAGRAM_ACCEPTED);
+        }
+        put(n1, NULL);
+        assert_int_equal(carry(n1, n2, MESSAGE_PART), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(inet_pton(AF_INET6, cases[i].writer, peer_of(n2, n1)->address.ip), 1);
+        assert_int_equal(inet_pton(AF_INET6, cases[i].peer, peer_of(n2, n3)->address.ip), 1);
+        boxes = peer_of(n2, n3)->counter;
+        OK(spread_push(n2));
+        assert_int_equal(count_sent(n2, n4, MESSAGE_PART), 1);
+        assert_int_equal(peer_of(n2, n3)->counter - boxes, !cases[i].is_left_out);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -125,6 +170,7 @@ int main(void)
         GUARD_TEST(peer_that_fails_is_passed_over_for_ever_longer_times),
         GUARD_TEST(only_two_peers_that_have_just_been_left_out_end_the_forwarding),
         GUARD_TEST(good_work_on_single_events_ends_a_row_of_failures),
+        GUARD_TEST(forwarder_heeds_the_prune_of_a_peer_behind_the_writers_router),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
