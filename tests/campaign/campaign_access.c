@@ -84,6 +84,9 @@ uint64_t access_extra_ms(const struct campaign *campaign)
         if (campaign->nodes[i].line_rate > 0)
             rate = least(rate, campaign->nodes[i].line_rate);
     }
+    /* A hub must send every copy of the events that fill such lines, within its --rate-max. */
+    if (rate != UINT64_MAX && world->options.rate_max > 0 && campaign->plan->layout != LAYOUT_MESH)
+        rate = least(rate, world->options.rate_max);
     for (size_t i = 0; i < history->event_count; i++)
         bytes += site_needed(1, history->events[i].size);
     return bytes * world->count * SECOND_MS / rate;
