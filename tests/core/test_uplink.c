@@ -66,8 +66,7 @@ GUARD(small_event_needs_no_slot_to_overtake_an_answer)
 {
     stall_flows(true);
     uplink_judge(n1);
-    n1->uplink.capacity = 0;                /* So only one peer has a slot. */
-    n1->uplink.found_ms -= STORY_MINUTE_MS; /* It seeks no forwarder any more. */
+    n1->uplink.capacity = 0; /* So only one peer has a slot. */
     put(n1, NULL);
     assert_in_range(uplink_copies(n1), 0, 1);
     for (size_t i = 0; i < n1->peers.count; i++)
@@ -77,7 +76,9 @@ GUARD(small_event_needs_no_slot_to_overtake_an_answer)
 /* Else a slow forwarder could make our line seem narrow, which would excuse it. */
 GUARD(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late)
 {
-    for (int is_late = 0; is_case(is_late, 2); is_late++) {
+    enum { LATE, IN_TIME, USUAL_JITTER, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
         stall_flows(true);
         n1->forwarding.state = FORWARDING_WATCHED;
         n1->forwarding.forwarder = peer_of(n1, n2);
@@ -89,10 +90,12 @@ GUARD(flow_to_a_forwarder_is_evidence_only_if_other_peers_answer_late)
                 flow_reset(n1, peer);
             peer_end_exchange(peer);
             peer->asked_ms = n1->now_ms - STORY_SECOND_MS;
-            peer->last_ms = is_late || is_forwarder ? 3 * FAR_MS : FAR_MS;
+            for (int j = 0; j < 30; j++)
+                peer_note_rtt(peer, why == USUAL_JITTER ? (2 + j % 3) * FAR_MS : FAR_MS);
+            peer_note_rtt(peer, why != IN_TIME || is_forwarder ? 3 * FAR_MS : FAR_MS);
         }
         uplink_judge(n1);
-        assert_int_equal(uplink_is_narrow(n1), is_late);
+        assert_int_equal(uplink_is_narrow(n1), why == LATE);
     }
 }
 
