@@ -174,7 +174,8 @@ void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_
 bool address_equal(const struct gossip_address *a, const struct gossip_address *b);
 
 /* Whether both seem to lie behind one router: they have the same IP address, or the same global
- * prefix of 64 bits. A private prefix shows nothing, because a VPN may give it to all sites. */
+ * prefix of 64 bits. That is a guess, since a provider may put several sites behind either. A
+ * private prefix does not count, because a VPN usually gives it to all sites. */
 bool address_shares_router(const struct gossip_address *a, const struct gossip_address *b);
 
 /* Whether it is 0.0.0.0 or [::]. A datagram to these goes to the machine of its sender. */
