@@ -80,13 +80,12 @@ GUARD(source_is_judged_by_what_it_sends_if_the_own_line_has_room)
     }
 }
 
-/* Lets n3 challenge, so long after the last pause has ended. Returns for how long it is barred. */
+/* Lets n3 challenge, so long after its bar has ended. Returns for how long it is barred then. */
 static uint64_t challenge_after(uint64_t calm_ms)
 {
     struct challenge_entry *challenge = &peer_of(n1, n3)->promise.challenge;
 
-    challenge->barred_ms = 0;
-    n1->claims.challenge_ms = n1->now_ms - calm_ms;
+    n1->claims.challenge_ms = challenge->barred_ms = n1->now_ms - calm_ms;
     assert_true(is_allowed(n3));
     assert_true(is_allowed(n3)); /* For a further author. */
     challenge->warm_ms = n1->now_ms;
@@ -103,6 +102,7 @@ GUARD(challenger_that_does_not_win_waits_ever_longer)
 
     for (int i = 1; i < 5; i++)
         assert_int_equal(challenge_after(0), first_ms << i);
+    assert_true(n1->claims.challenge_ms - n1->now_ms < first_ms); /* Others wait no longer. */
     assert_true(source->pull.open);
     assert_int_equal(challenge_after(STORY_HOUR_MS), first_ms);
 }
