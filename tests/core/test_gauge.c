@@ -1,5 +1,6 @@
 /* How a node measures its uplink. Each case tests one rule, in a halted world (halted.h). */
 #include "gossip/sync/send/gauge.h"
+#include "gossip/sync/send/flow.h"
 #include "tests/core/halted_far.h"
 
 /* Lets n1 send the train that is due. Returns the number of its questions. */
@@ -37,6 +38,22 @@ GUARD(limit_is_measured_twice_and_the_greater_rate_counts)
     answer_train(1000);
     assert_in_range(uplink_rate(n1), 30000, 36000);
     assert_int_equal(gauge_deadline(n1), UINT64_MAX);
+}
+
+/* The answers of a busy peer may wait between its own events. */
+GUARD(train_counts_as_lost_if_the_line_has_just_carried_more)
+{
+    for (int is_recent = 0; is_case(is_recent, 2); is_recent++) {
+        halt_far();
+        uplink_note_gauged(n1, RATE_WIDE);
+        gauge_review(n1, peer_of(n1, n2));
+        send_train();
+        uplink_note_acked(n1, flow_of(n1, peer_of(n1, n2)), 160000);
+        pass(n1, is_recent ? 0 : 2 * STORY_SECOND_MS);
+        answer_train(100);
+        assert_int_equal(uplink_rate(n1) == RATE_WIDE, is_recent);
+        assert_int_not_equal(gauge_deadline(n1), UINT64_MAX);
+    }
 }
 
 GUARD(idle_node_sends_no_second_train)
@@ -131,6 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(limit_is_measured_twice_and_the_greater_rate_counts),
+        GUARD_TEST(train_counts_as_lost_if_the_line_has_just_carried_more),
         GUARD_TEST(idle_node_sends_no_second_train),
         GUARD_TEST(limit_that_a_transfer_relies_on_is_measured_again),
         GUARD_TEST(near_and_old_peers_get_no_train),

@@ -25,7 +25,8 @@
  *      makes a line seem faster, and hardly ever slower. A shaper that lets bursts through does the
  *      same. The flows correct that later.
  *   3. A second train to another peer checks a limit, and the greater rate counts. So one peer that
- *      answers late cannot make the line seem slow.
+ *      answers late cannot make the line seem slow for long. A train counts as lost if it finds
+ *      less than the line has just carried.
  *   4. A line can get worse. If it is full far below its rate, that rate is dropped. The cause may
  *      also be at the peers, so the next rate holds for two minutes.
  *   5. The train fits the shortest queue that lines have, which is four full datagrams.

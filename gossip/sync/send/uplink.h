@@ -68,8 +68,9 @@ bool uplink_spares(const struct gossip_node *node, const struct peer *peer);
 /* A peer has acked so many bytes of a flow. */
 void uplink_note_acked(struct gossip_node *node, struct flow *flow, uint64_t bytes);
 
-/* How much of the line a flow has lately taken in a second. */
+/* How much of the line a flow has lately taken in a second; and how much all flows have. */
 uint64_t uplink_share(const struct gossip_node *node, const struct flow *flow);
+uint64_t uplink_throughput(const struct gossip_node *node);
 
 /* The node has new events of this size for all its peers. Judges the line. */
 void uplink_note_events(struct gossip_node *node, uint64_t bytes);
