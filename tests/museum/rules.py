@@ -25,7 +25,7 @@ EARNS = {
     "SLOW_TURNS": ("convergence", 1.3), "SATED": ("latency", 2), "ONE_FLOW": ("latency", 2), "WARM_UP": ("convergence", 2),
     "CLEARING": ("latency", 1.25), "QUICKER": ("latency", 2), "ADJACENT": ("convergence", 1.1), "REVISITS": ("bytes", 1.05),
     "LIGHT_PULLS": ("bytes", 1.1), "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
-    "PAUSES": ("convergence", 1.05),
+    "PAUSES": ("convergence", 1.05), "SLOW_LEAVING": ("convergence", 1.5),
 }
 
 
