@@ -46,13 +46,24 @@ void runs_clear(struct runs *runs)
         runs_remove(runs, runs->first);
 }
 
+/* Whether any peer has sent a new part of a run with the same beginning since that time. */
+static bool is_under_way(const struct runs *runs, const struct run *run, uint64_t since_ms)
+{
+    for (const struct run *copy = runs->first; copy != NULL; copy = copy->next) {
+        if (copy->touched_ms >= since_ms && copy->first == run->first &&
+            memcmp(copy->author, run->author, GOSSIP_ID_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
 size_t runs_expire(struct runs *runs, uint64_t before_ms)
 {
     size_t expired = 0;
 
     for (struct run *run = runs->first, *next; run != NULL; run = next) {
         next = run->next;
-        if (run->touched_ms < before_ms) {
+        if (run->touched_ms < before_ms && !is_under_way(runs, run, before_ms)) {
             runs_remove(runs, run);
             expired++;
         }

@@ -84,7 +84,9 @@ void runs_remove(struct runs *runs, struct run *run);
 void runs_remove_until(struct runs *runs, const uint8_t author[GOSSIP_ID_SIZE], uint64_t seq);
 void runs_clear(struct runs *runs);
 
-/* Drops the runs without a new part since before_ms. Returns how many. */
+/* Drops the runs of which no peer has sent a new part since before_ms. Returns how many. Peers
+ * behind one full line get through in turns. If the copy of each were dropped while it waits for
+ * its turn, none would ever become whole. */
 size_t runs_expire(struct runs *runs, uint64_t before_ms);
 
 #endif

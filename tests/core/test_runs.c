@@ -228,6 +228,16 @@ static bool model_is_whole(const struct model_run *run)
     return memchr(run->arrived, 0, run->size) == NULL;
 }
 
+/* When the last part of any run with this beginning came. */
+static uint64_t model_touched_ms(const struct model *model, const struct model_run *run)
+{
+    const struct model_run *newest = model->runs;
+
+    while (newest->author != run->author || newest->first != run->first)
+        newest++;
+    return newest->touched_ms;
+}
+
 /* What is found: of one peer's runs that do not end before seq the one that begins first; and of
  * all that cover seq one that is whole. */
 static void check_at(const struct runs *runs, const struct model *model, size_t author,
@@ -355,7 +365,7 @@ static void test_as_a_map_of_bytes(void **state)
             size_t expired = runs_expire(&runs, before);
 
             for (size_t i = model.count; i-- > 0;) {
-                if (model.runs[i].touched_ms < before) {
+                if (model_touched_ms(&model, &model.runs[i]) < before) {
                     model_free_at(&model, i);
                     expired--;
                 }
