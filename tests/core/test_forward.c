@@ -121,6 +121,36 @@ GUARD(good_work_on_single_events_ends_a_row_of_failures)
     assert_int_equal(n1->forwarding.failures, 0);
 }
 
+GUARD(paid_line_does_not_serve_what_the_forwarder_is_passing_on)
+{
+    for (int is_paid = 0; is_case(is_paid, 2); is_paid++) {
+        uint64_t seq;
+
+        halt_with_office();
+        n1->options.flags |= is_paid ? GOSSIP_SINGLE_COPY : 0;
+        put(n1, NULL);
+        seq = n1->forwarding.handed;
+        assert_ptr_equal(node_forwarder(n1), peer_of(n1, n2));
+        assert_false(forward_withholds(n1, peer_of(n1, n2), n1->self, seq));
+        assert_int_equal(forward_withholds(n1, peer_of(n1, n3), n1->self, seq), is_paid);
+    }
+}
+
+/* A forwarder that leaves that peer out would not check it either. */
+GUARD(peer_after_the_forwarder_is_its_monitor_although_another_is_nearer)
+{
+    halt_with_office();
+    n1->forwarding.state = FORWARDING_IDLE;
+    for (size_t i = 0; i < n1->peers.count; i++) {
+        struct peer *peer = n1->peers.items[i];
+
+        n1->forwarding.forwarder = peers_before(&n1->peers, peer->certificate.key);
+        peer->near_ms = 2 * FAR_MS;
+        assert_ptr_equal(candidates_find_monitor(n1), peer);
+        peer->near_ms = FAR_MS;
+    }
+}
+
 /* n2 forwards for n1, and n3 has answered one of its pushes with a prune. */
 GUARD(forwarder_heeds_the_prune_of_a_peer_behind_the_writers_router)
 {
@@ -170,6 +200,8 @@ int main(void)
         GUARD_TEST(peer_that_fails_is_passed_over_for_ever_longer_times),
         GUARD_TEST(only_two_peers_that_have_just_been_left_out_end_the_forwarding),
         GUARD_TEST(good_work_on_single_events_ends_a_row_of_failures),
+        GUARD_TEST(paid_line_does_not_serve_what_the_forwarder_is_passing_on),
+        GUARD_TEST(peer_after_the_forwarder_is_its_monitor_although_another_is_nearer),
         GUARD_TEST(forwarder_heeds_the_prune_of_a_peer_behind_the_writers_router),
     };
 

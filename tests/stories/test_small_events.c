@@ -159,6 +159,31 @@ static void writer_dies_after_a_lost_push(struct story *story)
     story_end(story);
 }
 
+/* The writer's check of the ring asks the next peer. If that is the forwarder or the monitor, it
+ * shows nothing of the others. */
+static void writer_checks_one_peer_beside_forwarder_and_monitor(struct story *story)
+{
+    struct world *world = begin(story, &adsl);
+    struct gossip_node *writer = world_gossip(world, WRITER)->node;
+
+    for (int is_monitor_next = 0; is_monitor_next < 2; is_monitor_next++) {
+        uint64_t exchanges = 0;
+
+        write_small(world);
+        world_run(world, 1);
+        assert_int_equal(writer->forwarding.state, FORWARDING_WATCHED);
+        while (writer->forwarding.state == FORWARDING_WATCHED) {
+            if (is_monitor_next)
+                writer->turns.watched = writer->forwarding.monitor->number;
+            exchanges = writer->stats.exchanges;
+            world_run(world, 1);
+        }
+        assert_int_equal(writer->stats.exchanges - exchanges, is_monitor_next);
+        world_run(world, STORY_MINUTE_MS);
+    }
+    story_end(story);
+}
+
 static unsigned count_in_step(struct world *world, unsigned node)
 {
     struct gossip_peer peer;
@@ -216,6 +241,7 @@ static void many_equal_shops_use_relays(struct story *story)
 SMALL_STORY(many_equal_shops_use_relays, 2)
 SMALL_STORY(forwarder_cannot_hold_an_event_back_on_adsl, 4)
 SMALL_STORY(forwarder_cannot_hold_an_event_back_on_2g, 4)
+SMALL_STORY(writer_checks_one_peer_beside_forwarder_and_monitor, 1)
 SMALL_STORY(writer_dies_after_a_lost_push, 5)
 SMALL_STORY(program_sees_its_peers_in_step_again, 5)
 
@@ -225,6 +251,7 @@ int main(void)
         STORY_TEST(forwarder_cannot_hold_an_event_back_on_adsl),
         STORY_TEST(forwarder_cannot_hold_an_event_back_on_2g),
         STORY_TEST(many_equal_shops_use_relays),
+        STORY_TEST(writer_checks_one_peer_beside_forwarder_and_monitor),
         STORY_TEST(writer_dies_after_a_lost_push),
         STORY_TEST(program_sees_its_peers_in_step_again),
     };
