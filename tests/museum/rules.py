@@ -25,7 +25,8 @@ EARNS = {
     "SLOW_TURNS": ("convergence", 1.3), "SATED": ("latency", 2), "ONE_FLOW": ("latency", 2), "WARM_UP": ("convergence", 2),
     "CLEARING": ("latency", 1.25), "QUICKER": ("latency", 2), "ADJACENT": ("convergence", 1.1), "REVISITS": ("bytes", 1.05),
     "LIGHT_PULLS": ("bytes", 1.1), "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
-    "PAUSES": ("convergence", 1.05), "SLOW_LEAVING": ("convergence", 1.5),
+    "PAUSES": ("convergence", 1.05), "SLOW_LEAVING": ("convergence", 1.5), "EXCUSES": ("convergence", 1.5),
+    "WIDE_START": ("convergence", 1.2), "WRITER_PATHS": ("wait", 1.5), "KEEPALIVES": ("latency", 3),
 }
 
 
@@ -45,6 +46,8 @@ def measure(museum, script, figure, seed, lacks):
         verdict = json.loads(done.stdout)
         if figure == "small latency":
             return small_latency(Path(folder) / "gossip-lab/latest")
+        if figure == "wait":  # The script ends with a write that begins at a full minute, and waits for members.
+            return verdict["end_ms"] % 60000
         return {"convergence": verdict["convergence_ms"], "latency": verdict["latency"]["p95_ms"], "bytes": verdict["bytes"]}[figure]
 
 
