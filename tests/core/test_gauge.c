@@ -43,15 +43,17 @@ GUARD(limit_is_measured_twice_and_the_greater_rate_counts)
 /* The answers of a busy peer may wait between its own events. */
 GUARD(train_counts_as_lost_if_the_line_has_just_carried_more)
 {
-    for (int is_recent = 0; is_case(is_recent, 2); is_recent++) {
+    enum { FAR_MORE, BUNCHED_ACKS, LONG_AGO, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
         halt_far();
         uplink_note_gauged(n1, RATE_WIDE);
         gauge_review(n1, peer_of(n1, n2));
         send_train();
-        uplink_note_acked(n1, flow_of(n1, peer_of(n1, n2)), 160000);
-        pass(n1, is_recent ? 0 : 2 * STORY_SECOND_MS);
+        uplink_note_acked(n1, flow_of(n1, peer_of(n1, n2)), why == BUNCHED_ACKS ? 70000 : 160000);
+        pass(n1, why == LONG_AGO ? 2 * STORY_SECOND_MS : 0);
         answer_train(100);
-        assert_int_equal(uplink_rate(n1) == RATE_WIDE, is_recent);
+        assert_int_equal(uplink_rate(n1) == RATE_WIDE, why == FAR_MORE);
         assert_int_not_equal(gauge_deadline(n1), UINT64_MAX);
     }
 }

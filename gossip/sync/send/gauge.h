@@ -26,7 +26,7 @@
  *      same. The flows correct that later.
  *   3. A second train to another peer checks a limit, and the greater rate counts. So one peer that
  *      answers late cannot make the line seem slow for long. A train counts as lost if it finds
- *      less than the line has just carried.
+ *      far less than the line has just carried.
  *   4. A line can get worse. If it is full far below its rate, that rate is dropped. The cause may
  *      also be at the peers, so the next rate holds for two minutes.
  *   5. The train fits the shortest queue that lines have, which is four full datagrams.
