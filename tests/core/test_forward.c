@@ -18,6 +18,17 @@ GUARD(narrow_writer_sends_one_copy_to_the_wide_peer)
     assert_int_equal(count_sent(n1, NULL, MESSAGE_LIGHT_PUSH), 0);
 }
 
+GUARD(node_without_peers_tells_of_no_limit_on_its_pushes)
+{
+    halt_with_office();
+    put(n1, NULL);
+    for (size_t i = 0; i < n1->peers.count; i++) {
+        assert_int_equal(spread_limit(n1), PUSH_QUICKER);
+        n1->peers.items[i]->state = GOSSIP_PEER_SILENT;
+    }
+    assert_int_equal(spread_limit(n1), PUSH_TO_ALL);
+}
+
 GUARD(peer_with_the_same_line_is_no_forwarder)
 {
     halt_with_office();
@@ -195,6 +206,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(narrow_writer_sends_one_copy_to_the_wide_peer),
+        GUARD_TEST(node_without_peers_tells_of_no_limit_on_its_pushes),
         GUARD_TEST(peer_with_the_same_line_is_no_forwarder),
         GUARD_TEST(forwarder_that_keeps_an_event_is_left_within_five_seconds),
         GUARD_TEST(peer_that_fails_is_passed_over_for_ever_longer_times),

@@ -52,7 +52,8 @@ int spread_push_rest(struct gossip_node *node);
 
 uint64_t spread_deadline(const struct gossip_node *node);
 
-/* Why the node's last push of its own events went to only some peers, if that was lately. */
+/* Why the node's last push of its own events went to only some peers, if that was lately and any
+ * peer is still alive. */
 enum push_limit spread_limit(const struct gossip_node *node);
 
 #endif
