@@ -26,7 +26,7 @@
  *      row have failed, or if a peer keeps asking for an event that the monitor has long had.
  *   5. Versions before 0.6.0 do not answer, so they are never chosen.
  *   6. Peers on the writer's LAN get its events directly. While it answers them, they leave the
- *      other sites to it, for as long as one copy should take and those sites get further.
+ *      other sites to it, for several times what one copy takes, while those sites get further.
  *
  * forward_check() asserts the states, and that the monitor is not the forwarder.
  */

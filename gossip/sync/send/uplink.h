@@ -40,9 +40,6 @@ enum { RATE_WIDE = INT32_MAX };
  * from about 3 Mbit/s on, so greater rates order nobody. */
 enum { UNLIMITED_RATE = 4000000 / 8 };
 
-/* A line below 256 kbit/s is very narrow. */
-enum { SLOW_RATE = 256000 / 8 };
-
 /* What a push adds to its events on the line. */
 enum { COPY_OVERHEAD = 320 };
 
