@@ -67,12 +67,14 @@ GUARD(only_a_much_faster_peer_may_challenge_a_source)
 /* Nodes of 0.6.0 tell no rate. */
 GUARD(source_is_judged_by_what_it_sends_if_the_own_line_has_room)
 {
-    enum { UNTOLD, TOO_HIGH, JUST_BEGUN, OWN_LINE, BOTH_UNTOLD, CASES };
+    enum { UNTOLD, TOO_HIGH, BOTH_UNTOLD_APART, JUST_BEGUN, OWN_LINE, BOTH_UNTOLD, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        struct peer *source = claim_narrow(why == BOTH_UNTOLD ? 0 : 10 * NARROW_RATE);
+        bool are_untold = why == BOTH_UNTOLD || why == BOTH_UNTOLD_APART;
+        struct peer *source = claim_narrow(are_untold ? 0 : 10 * NARROW_RATE);
 
-        source->fitness.rate = why == UNTOLD || why == BOTH_UNTOLD ? 0 : RATE_WIDE;
+        source->fitness.rate = why == UNTOLD || are_untold ? 0 : RATE_WIDE;
+        peer_of(n1, n3)->least_ms = why == BOTH_UNTOLD_APART ? 2 * FAR_MS : FAR_MS + 10;
         source->near_ms = FAR_MS;
         source->pull.begun_ms -= why == JUST_BEGUN ? 0 : 10 * STORY_SECOND_MS;
         uplink_note_gauged(n1, why == OWN_LINE ? NARROW_RATE : 10 * NARROW_RATE);
