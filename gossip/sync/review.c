@@ -2,7 +2,6 @@
 
 #include "gossip/members/presence.h"
 #include "gossip/state/pace.h"
-#include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/send/uplink.h"
 

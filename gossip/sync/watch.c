@@ -5,7 +5,6 @@
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/keepalive.h"
-#include "gossip/state/pace.h"
 #include "gossip/state/rtt.h"
 #include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/exchange.h"

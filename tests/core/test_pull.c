@@ -113,7 +113,7 @@ static bool race(size_t new_bytes)
         part.data.size = sizeof(data) - new_bytes;
         claims_note_part(n1, peer_of(n1, n2), &part, false);
         part.data.size = sizeof(data);
-        has_lost = claims_note_part(n1, peer_of(n1, n3), &part, true) != NULL || has_lost;
+        has_lost = !claims_note_part(n1, peer_of(n1, n3), &part, true) || has_lost;
         pass(n1, 100);
     }
     return has_lost;

@@ -31,7 +31,6 @@
 
 enum {
     CHALLENGED_PERIODS = 30,
-    TOKEN_FRESH_MS = GOSSIP_TOKEN_SLOT_MS,
     SECOND_MS = 1000,
     CROWD = 10, /* A node that meets more peers in a second is in a crowd. */
 };
