@@ -15,7 +15,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "gossip/library/service.h"
 #include "gossip/retention.h"
+#include "tests/campaign/rogue.h"
 #include "tests/campaign/site.h"
 
 enum { OWNER, OTHER, THIRD };
@@ -103,6 +105,27 @@ static bool put_returns_after_an_eviction(struct story *story)
     return strcmp(story_values(world, OWNER), "new") == 0;
 }
 
+static bool has_false_addresses(struct world *world, unsigned node)
+{
+    const struct peers *peers = &world_gossip(world, node)->node->peers;
+
+    return peers->target_count > 2 * peers->count;
+}
+
+static bool false_addresses_are_soon_forgotten(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){.rogue = &rogue_ops});
+
+    site_connect(world, &access_profiles[ACCESS_2G], &(struct virtual_access){0});
+    world_go_wrong(world, &(struct world_wrongs){.kinds = 1 << WRONG_ADDRESSES, .every_ms = 1000});
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
+    world_go_wrong(world, &(struct world_wrongs){.every_ms = 1000});
+    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(world_is_sound(world));
+    assert_false(has_false_addresses(world, OTHER));
+    return !has_false_addresses(world, site_node(world));
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -111,6 +134,7 @@ int main(int argc, char **argv)
     } stories[] = {
         {"pruned_fork_is_named", pruned_fork_is_named},
         {"put_returns_after_an_eviction", put_returns_after_an_eviction},
+        {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {

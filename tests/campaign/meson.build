@@ -41,7 +41,7 @@ programs = {
   'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false},
 }
 
-known_faults = executable('known_faults', 'known_faults.c', dependencies: [support, cmocka])
+known_faults = executable('known_faults', 'known_faults.c', dependencies: [support, campaign, cmocka])
 scripts = {'known_failures': {'args': [simulate, known_faults], 'timeout': 300, 'sanitized': false}}
 
 test('fixed_period', simulate, suite: 'campaign', timeout: 300, args: ['--fixed-period', '6', '12'])
