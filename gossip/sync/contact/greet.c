@@ -104,7 +104,7 @@ static int save_address(struct gossip_node *node, struct peer *peer)
  *
  * While a crowd meets, any two nodes know different certificates. Each exchange then draws lists,
  * searches and pulls for what the next hellos bring anyway. So we put our own exchange off until
- * the crowd has met (round.c), unless we need it to prove our address. And a peer that we have
+ * the crowd has met (watch.c), unless we need it to prove our address. And a peer that we have
  * found has been met by others, who have told it where the rest are. A node that hears no join
  * of its own puts nothing off, since newcomers learn from its exchange whether they are ready.
  */

@@ -51,7 +51,7 @@ static size_t collect(struct gossip_node *node, enum suspicion suspicion,
     return count;
 }
 
-/* The peer that watches a suspect (round.c), if we hear it; else NO_PEER. */
+/* The peer that watches a suspect (watch.c), if we hear it; else NO_PEER. */
 static uint32_t find_watcher(const struct peers *peers, const uint8_t id[GOSSIP_ID_SIZE])
 {
     size_t place =
@@ -139,7 +139,7 @@ int suspicion_note_goodbye(struct gossip_node *node, struct peer *peer)
     return peer->has_left ? GOSSIP_OK : tell_of_silence(node, peer);
 }
 
-/* Whether we would watch peer (round.c) if it were alive. */
+/* Whether we would watch peer (watch.c) if it were alive. */
 static bool would_watch(const struct gossip_node *node, const struct peer *peer)
 {
     const struct peers *peers = &node->peers;
