@@ -27,7 +27,7 @@ EARNS = {
     "LIGHT_PULLS": ("bytes", 1.1), "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
     "PAUSES": ("convergence", 1.05), "SLOW_LEAVING": ("convergence", 1.5), "EXCUSES": ("convergence", 1.5),
     "WIDE_START": ("convergence", 1.2), "WRITER_PATHS": ("wait", 1.5), "KEEPALIVES": ("latency", 3),
-    "SLOW_GAUGE": ("convergence", 1.1),
+    "SLOW_RACES": ("convergence", 1.1),
 }
 
 

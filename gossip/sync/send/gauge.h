@@ -20,8 +20,7 @@
  * THE RULES
  *
  *   1. Only far peers that are known to answer get trains. A node sends one after its first
- *      meetings, and again only if it has had events since. On a slow line it waits until its
- *      download has ended.
+ *      meetings, and again only if it has had events since.
  *   2. The gap counts from the last answer before the ballast to the first one behind it. So jitter
  *      makes a line seem faster, and hardly ever slower. A shaper that lets bursts through does the
  *      same. The flows correct that later.

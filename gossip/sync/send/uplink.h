@@ -130,6 +130,9 @@ bool uplink_is_slow(const struct gossip_node *node);
 void uplink_note_trip(struct gossip_node *node, const struct peer *peer);
 uint64_t uplink_trip_ms(const struct gossip_node *node);
 
+/* The same without the peers beside us, whose datagrams do not cross our line. */
+uint64_t uplink_crossing_ms(const struct gossip_node *node);
+
 /* How long a slow line takes for so many bytes; 0 on any other. */
 uint64_t uplink_slow_ms(const struct gossip_node *node, uint64_t bytes);
 
