@@ -6,7 +6,7 @@
 #include "gossip/history/branch.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/progress/receipts.h"
-#include "tests/core/halted.h"
+#include "tests/core/halted_far.h"
 #include "tests/core/halted_members.h"
 
 GUARD(node_that_is_out_asks_for_no_receipts)
@@ -173,10 +173,26 @@ GUARD(another_file_tells_another_revision)
     }
 }
 
+/* A dashboard polls for ever. Without new events, the answers would tell it nothing. */
+GUARD(polls_ask_far_members_once_for_each_delivery)
+{
+    halt_far();
+    for (int delivery = 0; is_case(delivery, 2); delivery++) {
+        put(n1, NULL);
+        for (int poll = 0; poll < 2; poll++) {
+            n1->pace.is_remote = true;
+            n1->receipts.due_ms = 0; /* The last questions are answered. */
+            receipts_note_look(n1, true);
+            assert_int_equal(n1->receipts.due_ms != 0, poll == 0);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(another_file_tells_another_revision),
+        GUARD_TEST(polls_ask_far_members_once_for_each_delivery),
         GUARD_TEST(node_that_is_out_asks_for_no_receipts),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
         GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),

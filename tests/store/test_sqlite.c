@@ -79,6 +79,40 @@ static void test_every_save_is_synced(void **state)
     close_store(store);
 }
 
+static sqlite3 *opened;
+
+static int note_opened(sqlite3 *db)
+{
+    opened = db;
+    return SQLITE_OK;
+}
+
+static int sync_at_once(void *context, int (*sync)(void *file), void *file)
+{
+    ++*(unsigned *)context;
+    return sync(file);
+}
+
+/* A save that leaves its sync to a waiter switches SQLite's own off. Other writes rely on it. */
+static void test_sync_is_on_again_after_a_deferred_one(void **state)
+{
+    struct gossip_store *store;
+    sqlite3_stmt *setting;
+    unsigned waits = 0;
+
+    sqlite3_auto_extension((void (*)(void))note_opened);
+    store = open_store(*state, GOSSIP_SQLITE_CREATE);
+    sqlite3_reset_auto_extension();
+    sqlite_store_set_waiter(store, sync_at_once, &waits);
+    assert_int_equal(save_event(store, 1), GOSSIP_OK);
+    assert_int_equal(waits, 1);
+    assert_int_equal(sqlite3_prepare_v2(opened, "PRAGMA synchronous", -1, &setting, NULL), 0);
+    assert_int_equal(sqlite3_step(setting), SQLITE_ROW);
+    assert_int_equal(sqlite3_column_int(setting, 0), 2); /* FULL */
+    sqlite3_finalize(setting);
+    close_store(store);
+}
+
 static void test_total_changes(void **state)
 {
     struct gossip_store *store = open_store(*state, GOSSIP_SQLITE_CREATE);
@@ -675,6 +709,7 @@ int main(int count, char **arguments)
     const struct CMUnitTest tests[] = {
         TEST(test_file_is_readable),
         TEST(test_every_save_is_synced),
+        TEST(test_sync_is_on_again_after_a_deferred_one),
         TEST(test_total_changes),
         TEST(test_log_is_bounded),
         TEST(test_size_of_an_event),
