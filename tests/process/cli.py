@@ -233,7 +233,8 @@ class CommandTest(CommandFixture):
         self.refuse_addresses(directory, port, [], port)
         late = gossip("node", "--dir", directory, "--listen", "nowhere.invalid:7001")
         self.assertEqual((late.code, late.out), (75, b""))
-        self.assertIn('"nowhere.invalid" has no address', late.err)
+        # The second is right where no resolver answers.
+        self.assertRegex(late.err, '"nowhere.invalid" has no address|no answer for the name "nowhere.invalid"')
         self.refuse_addresses(directory, "127.0.0.1", [], "127.0.0.1")
         self.refuse_addresses(directory, "127.0.0.1:99999", [], "99999")
         self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "nowhere.invalid:0"], "port 0")
