@@ -465,4 +465,7 @@ def main():
     """The command line of each of these tests."""
     global GOSSIP, EXAMPLES
     GOSSIP, EXAMPLES = map(os.path.abspath, sys.argv[1:3])
-    unittest.main(module="__main__", argv=[sys.argv[0], *sys.argv[3:]], verbosity=2)
+    if "GOSSIP_TEST_SHIFT" in os.environ:  # By scripts/shake.
+        GOSSIP = os.path.join(os.path.dirname(GOSSIP), "../tests/gossip-shifted")
+    chosen = ["-k", os.environ["GOSSIP_TEST_CASES"]] if "GOSSIP_TEST_CASES" in os.environ else []
+    unittest.main(module="__main__", argv=[sys.argv[0], *chosen, *sys.argv[3:]], verbosity=2)

@@ -14,12 +14,12 @@ endif
 
 # Virtual worlds for tests. They are faster: they cache signature checks and use that allocator.
 # Benchmarks do not use this.
-fast_lab = declare_dependency(dependencies: lab_internal,
+fast_lab = declare_dependency(dependencies: shifted_lab,
   link_with: static_library('remembered-signatures', 'remembered_signatures.c', dependencies: sodium),
   link_whole: has_asan ? sqlite_pool : [],
   link_args: '-Wl,--wrap=crypto_sign_verify_detached,--wrap=crypto_core_ed25519_is_valid_point')
 
 # Stories, and members that break the rules.
 support = declare_dependency(dependencies: [fast_lab, cmocka],
-  link_with: static_library('support', 'evil.c', 'story.c', 'story_values.c', 'town.c',
+  link_with: static_library('support', 'evil.c', 'story.c', 'story_values.c', 'town.c', '../core/halted.c',
     dependencies: [lab_internal, dependency('cmocka')]))

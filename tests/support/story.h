@@ -83,6 +83,11 @@ int story_teardown(void **state);
 
 #define STORY_TEST(name) cmocka_unit_test_teardown(test_##name, story_teardown)
 
+/* A case that takes over half a second with one seed. The quick tests and `scripts/test core` leave
+ * it out, and only `scripts/test release` runs it with the sanitizers. */
+#define DEAR(function, setup, teardown) {#function " (dear)", function, setup, teardown, NULL}
+#define DEAR_STORY_TEST(name)           DEAR(test_##name, NULL, story_teardown)
+
 /* Whether only a part of what is told is asked for: what is made in great numbers may be less. */
 bool story_is_short(void);
 
