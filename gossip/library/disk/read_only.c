@@ -56,6 +56,7 @@ int read_only_begin(struct gossip *gossip, bool is_floor)
     if (!gossip->read_only && gossip->node->space.has_reserve && !is_unknown)
         gossip->next = gossip->first;
     room_note_full(gossip, is_floor);
+    quota_note_full(gossip, is_floor);
     gossip->full_saves++;
     if (gossip->read_only) {
         retry_wait(&room->retry, handle_now_ms(gossip));
@@ -154,7 +155,7 @@ static int probe(struct gossip *gossip)
         return GOSSIP_OK;
     if (room->hit_limit)
         return room_probe_limit(gossip);
-    /* Without a limit the store watches a full disk, and room_work() learns when it has room. */
+    /* Without a limit the store watches a full disk, and a look learns when it has room. */
     if (gossip->options.store_max == 0 && room->is_full && !is_freed)
         return GOSSIP_ERR_FULL;
     /* If the last test write did fit and the events did not, it was too small. */

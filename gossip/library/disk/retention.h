@@ -13,4 +13,7 @@ bool retention_read(const struct gossip_retention *given, struct gossip_retentio
 bool retention_has_work(const struct gossip *gossip);
 int retention_work(struct gossip *gossip);
 
+/* The last part of that work: a look at the room, if one is due. */
+int retention_look_at_room(struct gossip *gossip);
+
 #endif

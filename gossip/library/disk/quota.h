@@ -1,0 +1,90 @@
+/*
+ * The limit: how a node keeps its store within gossip_options.store_max. room.h says what it does
+ * when it has no room all the same.
+ *
+ * THE STATES
+ *
+ * The store's size decides the state. A step is a sixteenth of the limit, and at most 64 MiB. The
+ * level is two steps below the usable room. It is lower after a large save did not fit (wanted),
+ * and by what the values will grow when they get their proofs.
+ *
+ *   roomy    There is nothing to do.
+ *   tight    A quarter is left before pruning begins, or a compaction would soon lack room. A
+ *            patient pruner lets no more events gather.
+ *   near     A fifth is left. The user gets a notice, and the node asks what its members have.
+ *   early    A compaction would just fit below the level, so the node runs one. It leaves what the
+ *            program, the readers and the members need. Only a store that fills quickly has this
+ *            state (is_quick), and only while its compactions pay (not is_late).
+ *   forced   The store is above the level. After each batch the node prunes slices of its oldest
+ *            events, whatever the program wanted to keep. For a while it still waits for exports
+ *            and for peers that take its floor, and then no longer (is_impatient).
+ *   blocked  A forced slice has failed, because the values that it must keep did not fit.
+ *   full     About one step is left (room.is_full), and that is kept for the events of peers. A
+ *            write waits while pruning makes progress. Else it fails. Deletes go on.
+ */
+#ifndef GOSSIP_QUOTA_H
+#define GOSSIP_QUOTA_H
+
+#include "gossip/library/disk/live_size.h"
+#include "gossip/retention.h"
+
+enum blockage {
+    UNBLOCKED,
+    BLOCKED,
+    /* The live size has since shown that pruning will free more than the values take, so it may use
+     * the reserve for deletes. */
+    BLOCKED_WITH_RESERVE,
+};
+
+/* All zero at first, and for a store without a limit. */
+struct quota {
+    bool is_tight;
+    bool is_near;
+    struct live_size live_size;
+    uint64_t wanted;    /* Extra room to keep free, because a large save did not fit. */
+    uint64_t wanted_ms; /* When to forget wanted. */
+
+    /* Early pruning. */
+    bool is_quick;                 /* The store fills within an hour. */
+    bool is_late;                  /* A compaction did not pay. */
+    bool is_compacting;            /* We have begun the compaction that is running, if one is. */
+    uint64_t spared_from;          /* It leaves the events after this delivery number. */
+    struct gossip_retention asked; /* What the program last asked to keep; all zero: nothing. */
+    uint64_t streams_from;         /* As host_note_streams() has told; 0: it has not. */
+
+    /* Forced pruning. */
+    bool is_impatient;
+    enum gossip_kept kept; /* Why it has last stopped. */
+    uint64_t wait_ms;      /* Publications wait for room until then. */
+    enum blockage blockage;
+    uint64_t blocked_at; /* The revision_of() the store when a slice last failed. */
+    uint64_t blocked_ms; /* Until then, pruning is tried again only with another revision. */
+
+    /* What others are told. */
+    bool is_forcing;       /* The limit is pruning right now. The checker reads this. */
+    bool is_told;          /* Publications are refused, and a notice has said so. */
+    uint64_t pruned;       /* How many events the limit has pruned in this process. */
+    uint64_t pruned_until; /* The delivery number of the last of them. */
+    /* The earliest times for the next notices of pruning and of a full store. */
+    uint64_t tell_pruned_ms;
+    uint64_t tell_full_ms;
+};
+
+/* Call this after room_note_full(). If the limit has refused a floor or an unusually large batch,
+ * we prune further before each new attempt. */
+void quota_note_full(struct gossip *gossip, bool is_floor);
+
+/* Call this when a floor from a peer is saved. */
+void quota_note_floor_taken(struct gossip *gossip);
+
+/* The program prunes by these rules, so early pruning leaves what they keep. */
+void quota_note_retention(struct gossip *gossip, const struct gossip_retention *retention);
+
+/* Whether early pruning is in a compaction, which other pruning would end. */
+bool quota_is_compacting(const struct gossip *gossip);
+
+/* Prunes as the state demands, within a look at the room (room.h). DAMAGED, IO, NOMEM. */
+struct room_look;
+int quota_work(struct gossip *gossip, struct room_look *look);
+
+#endif
