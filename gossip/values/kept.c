@@ -64,13 +64,13 @@ static struct blob_key links_key(struct kept kept, const uint8_t *key)
     return (struct blob_key){SPACE_LINKS + unpatched(kept).side, key, LINKS_KEY_SIZE};
 }
 
-static void name_links(const struct excerpt *excerpt, uint8_t ret_key[LINKS_KEY_SIZE])
+void kept_name_links(const struct excerpt *excerpt, uint8_t ret_key[LINKS_KEY_SIZE])
 {
     memcpy(ret_key, excerpt->author, GOSSIP_ID_SIZE);
     memcpy(ret_key + GOSSIP_ID_SIZE, excerpt->seal, GOSSIP_SIGNATURE_SIZE);
 }
 
-static bool shares_links(const struct excerpt *excerpt)
+bool kept_shares_links(const struct excerpt *excerpt)
 {
     return excerpt->seal != NULL && excerpt->link_count > 0;
 }
@@ -207,9 +207,9 @@ int kept_get_links(struct kept kept, struct kept_event *event)
     uint8_t key[LINKS_KEY_SIZE];
     int error;
 
-    if (!shares_links(&event->excerpt))
+    if (!kept_shares_links(&event->excerpt))
         return GOSSIP_OK;
-    name_links(&event->excerpt, key);
+    kept_name_links(&event->excerpt, key);
     error = blob_get(kept.table, links_key(kept, key), &event->links);
     if (error >= 0 && event->links.size <= size && (kept.side & SIDE_PATCHED))
         error = blob_get(kept.table, links_key(other_side(kept), key), &event->links);
@@ -234,7 +234,7 @@ static int find_links(struct kept_changes *changes, const struct excerpt *excerp
         return GOSSIP_ERR_NOMEM;
     changes->links = links;
     added = &links[changes->link_count];
-    name_links(excerpt, added->key);
+    kept_name_links(excerpt, added->key);
     while (memcmp(links->key, added->key, LINKS_KEY_SIZE) != 0)
         links++;
     *ret_blob = &links->blob;
@@ -293,7 +293,7 @@ int kept_add_bare(struct kept_changes *changes, const struct place *place,
     struct writer blob = {0};
     int error;
 
-    if (shares_links(excerpt))
+    if (kept_shares_links(excerpt))
         stored.links = NULL;
     excerpt_write(&stored, &blob);
     error = references_pack(changes->kept.references, excerpt->frame.new_count)
@@ -312,7 +312,7 @@ int kept_add(struct kept_changes *changes, const struct place *place, const stru
 {
     int error = kept_add_bare(changes, place, excerpt);
 
-    return error < 0 || !shares_links(excerpt) ? error : kept_add_links(changes, excerpt, 1);
+    return error < 0 || !kept_shares_links(excerpt) ? error : kept_add_links(changes, excerpt, 1);
 }
 
 int kept_remove(struct kept_changes *changes, const struct kept_event *event)
@@ -324,7 +324,7 @@ int kept_remove(struct kept_changes *changes, const struct kept_event *event)
     changes->growth--;
     changes->bytes -= (int64_t)event->excerpt.frame.fields_size;
     changes->sum -= kept_summand(&event->place);
-    if (error < 0 || !shares_links(&event->excerpt))
+    if (error < 0 || !kept_shares_links(&event->excerpt))
         return error;
     error = find_links(changes, &event->excerpt, &blob);
     if (error < 0)
@@ -352,17 +352,26 @@ static int take_links_key(void *context, const struct gossip_entry *entry)
     return 1;
 }
 
+int kept_next_links(struct kept kept, bool is_first, uint8_t key[LINKS_KEY_SIZE])
+{
+    uint8_t from[LINKS_KEY_SIZE + 1] = {[LINKS_KEY_SIZE] = UINT8_MAX}; /* Behind its chunks. */
+
+    if (!is_first)
+        memcpy(from, key, LINKS_KEY_SIZE);
+    return kept.table->ops->scan(kept.table, SPACE_LINKS + kept.side, from,
+                                 is_first ? 0 : sizeof(from), take_links_key, key);
+}
+
 static int move_links(struct kept_changes *changes, struct writer *blob)
 {
     struct kept patch = other_side(changes->kept);
-    uint8_t key[LINKS_KEY_SIZE + 1] = {[LINKS_KEY_SIZE] = UINT8_MAX};
+    uint8_t key[LINKS_KEY_SIZE];
     int result = GOSSIP_OK;
 
     for (size_t bytes = 0;
          bytes < APPLIED_BYTES && changes->link_count < APPLIED_AT_ONCE && result >= 0;
          bytes += blob->size) {
-        result = patch.table->ops->scan(patch.table, SPACE_LINKS + patch.side, key,
-                                        bytes == 0 ? 0 : sizeof(key), take_links_key, key);
+        result = kept_next_links(patch, bytes == 0, key);
         if (result > 0)
             result = blob_get(patch.table, links_key(patch, key), blob);
         if (result <= 0)

@@ -68,6 +68,14 @@ int kept_next(struct kept kept, const char *key, struct kept_event *event);
 /* Reads the links of an event that was read. */
 int kept_get_links(struct kept kept, struct kept_event *event);
 
+/* Whether an excerpt uses shared links, and the key under which these are stored. */
+bool kept_shares_links(const struct excerpt *excerpt);
+void kept_name_links(const struct excerpt *excerpt, uint8_t ret_key[LINKS_KEY_SIZE]);
+
+/* Finds the first key of shared links, or moves key to the next. Returns 1, or 0 at the end. The
+ * side must have no patch. */
+int kept_next_links(struct kept kept, bool is_first, uint8_t key[LINKS_KEY_SIZE]);
+
 /* A hash of a place. The sum of these tells a recovery whether it has found the right rows. */
 uint64_t kept_summand(const struct place *place);
 
