@@ -171,5 +171,7 @@ const struct json_field room_fields[] = {
     {ROOM(values)},
     {ROOM(values_most)},
     {ROOM(forks)},
+    {ROOM(limit_needed), METRIC("gossip_store_limit_needed_bytes",
+                                "A --store-max that leaves the present values ample room.")},
     {0},
 };

@@ -88,19 +88,36 @@ static void look(struct troubles *troubles, const struct subject *subject, size_
     tell_progress(*subject, index, &health, is_trouble, log);
 }
 
+static void look_at_warning(struct troubles *troubles, const struct subject *subject,
+                            enum finding warning, struct log *log)
+{
+    struct telling telling;
+
+    if (finding_is_warning(subject, warning) == troubles->warnings[warning])
+        return;
+    troubles->warnings[warning] = finding_tell(subject, warning, &telling);
+    tell(subject, SIZE_MAX, finding_word(warning), &telling, log);
+}
+
 /* The other warnings have messages of their own, or follow from a command. */
 static void look_at_node(struct troubles *troubles, const struct subject *subject, struct log *log)
 {
-    static const enum finding logged[] = {WARNING_DISK_LOW, WARNING_CLOCK, WARNING_OTHER_CLUSTER};
+    static const enum finding logged[] = {WARNING_DISK_LOW, WARNING_CLOCK, WARNING_OTHER_CLUSTER,
+                                          WARNING_LIMIT};
 
-    for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++) {
-        struct telling telling;
+    for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++)
+        look_at_warning(troubles, subject, logged[i], log);
+}
 
-        if (finding_is_warning(subject, logged[i]) == troubles->warnings[logged[i]])
-            continue;
-        troubles->warnings[logged[i]] = finding_tell(subject, logged[i], &telling);
-        tell(subject, SIZE_MAX, finding_word(logged[i]), &telling, log);
-    }
+/* A bulk load can fill the store between two looks, and the warning must come before a refusal. */
+static void look_at_values(struct troubles *troubles, const struct subject *subject,
+                           struct log *log)
+{
+    uint64_t values = host_counted_values(subject->gossip);
+
+    if (values > troubles->values && !troubles->warnings[WARNING_LIMIT])
+        look_at_warning(troubles, subject, WARNING_LIMIT, log);
+    troubles->values = values;
 }
 
 /* It tells again only when the number has doubled. */
@@ -152,6 +169,7 @@ void troubles_run(struct troubles *troubles, struct subject subject, struct goss
     size_t count = gossip_peer_count(subject.gossip);
 
     look_at_alarms(troubles, &subject, log);
+    look_at_values(troubles, &subject, log);
     if (now_of(time) < troubles->due_ms)
         return;
     troubles->due_ms = now_of(time) + LOOK_MS;

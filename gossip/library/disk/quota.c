@@ -12,7 +12,10 @@
 #include "gossip/state/pace.h"
 
 enum {
+    MIB = 1 << 20,
     MINUTE_MS = 60000,
+    /* While values take at most this part of the room, compactions fit and no write waits long. */
+    PLANNED_PART = 6,
     /* A full store delays pruning this long for an export, or for a peer that takes our floor. */
     PATIENCE_MS = 2000,
     /* Publications wait for room until this long after pruning last made progress. */
@@ -401,13 +404,12 @@ static int run_forced(struct gossip *gossip, struct gossip_usage *usage, uint64_
     return error;
 }
 
-static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
+static int keep_limit(struct gossip *gossip, struct gossip_usage *usage, uint64_t arrivals)
 {
     struct gossip_node *node = gossip->node;
     struct quota *quota = &gossip->room.quota;
     uint64_t level = prunes_at(gossip, usage);
     uint64_t pruned = quota->pruned;
-    uint64_t arrivals = prune_count_arrivals(node);
     uint64_t end_ms = handle_now_ms(gossip) + TURN_MS;
     int more;
     int error;
@@ -433,27 +435,28 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
 static enum blockage blockage_of(const struct gossip *gossip, const struct gossip_usage *usage)
 {
     const struct quota *quota = &gossip->room.quota;
+    /* The least that they take. A count that is too high would refuse writes that could fit. */
+    uint64_t values = quota->live_size.last.bytes + quota->live_size.last.links;
 
     if (quota->blockage == UNBLOCKED || usage->used <= prunes_at(gossip, usage))
         return UNBLOCKED;
     if (quota->live_size.due_ms == 0)
         return BLOCKED; /* The values are still being counted. */
     /* If the values fit below the level of pruning, pruning will give the reserve back. */
-    return quota->live_size.last.bytes < less(usage->usable, 2 * room_step(gossip))
-               ? BLOCKED_WITH_RESERVE
-               : BLOCKED;
+    return values < less(usage->usable, 2 * room_step(gossip)) ? BLOCKED_WITH_RESERVE : BLOCKED;
 }
 
-static int count_live_size(struct gossip *gossip, const struct gossip_usage *usage)
+static int count_live_size(struct gossip *gossip, const struct gossip_usage *usage,
+                           uint64_t arrivals)
 {
     struct quota *quota = &gossip->room.quota;
     enum blockage before = quota->blockage;
     int more = 0;
 
     if (usage->used > usage->usable / 8) /* A store that is almost empty is not worth the reads. */
-        more =
-            live_size_work(gossip->node, usage->used,
-                           gossip->room.is_full || quota->blockage != UNBLOCKED, &quota->live_size);
+        more = live_size_work(gossip->node, usage->used,
+                              gossip->room.is_full || quota->blockage != UNBLOCKED, arrivals,
+                              &quota->live_size);
     else
         quota->live_size = (struct live_size){0};
     quota->blockage = blockage_of(gossip, usage);
@@ -483,6 +486,7 @@ static void review_overdraft(struct gossip *gossip)
 int quota_work(struct gossip *gossip, struct room_look *look)
 {
     struct quota *quota = &gossip->room.quota;
+    uint64_t arrivals = prune_count_arrivals(gossip->node);
     int error = GOSSIP_OK;
 
     if (quota->wanted_ms <= gossip->node->now_ms)
@@ -492,11 +496,33 @@ int quota_work(struct gossip *gossip, struct room_look *look)
     if (look->is_periodic || (quota->is_tight && !quota->is_quick))
         error = review_pace(gossip);
     if (error >= 0)
-        error = keep_limit(gossip, &look->usage);
+        error = keep_limit(gossip, &look->usage, arrivals);
     if (error >= 0)
-        error = count_live_size(gossip, &look->usage);
+        error = count_live_size(gossip, &look->usage, arrivals);
     review_overdraft(gossip);
     return error;
+}
+
+/* The limit at which values and forks would take the planned part of the room. A store can use a
+ * greater share of a higher limit, so today's share errs on the safe side. */
+static uint64_t limit_needed(const struct gossip *gossip, const struct gossip_usage *usage)
+{
+    const struct live_size *live_size = &gossip->room.quota.live_size;
+    uint64_t limit = gossip->options.store_max;
+    uint64_t others = gossip->room.others;
+    uint64_t planned = PLANNED_PART * (live_size_of_values(live_size) + live_size->last.forks);
+    uint64_t percent = least(most((usage->usable + others) / (limit / 100), 1), 100);
+
+    if (planned <= usage->usable)
+        return limit;
+    return most(limit, ((planned + others) / percent * 100 / MIB + 1) * MIB);
+}
+
+uint64_t host_counted_values(const struct gossip *gossip)
+{
+    const struct live_size *live_size = &gossip->room.quota.live_size;
+
+    return live_size_of_values(live_size) + live_size->last.forks;
 }
 
 int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
@@ -528,7 +554,9 @@ int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
                               .pruned = quota->pruned,
                               .is_full = room_is_refused(gossip),
                               .kept = quota->kept,
-                              .values = quota->live_size.last.bytes,
+                              .values = live_size_of_values(&quota->live_size),
+                              .limit_needed =
+                                  gossip->options.store_max == 0 ? 0 : limit_needed(gossip, &usage),
                               .borrowed = room->overdraft.bytes,
                               .forks = quota->live_size.last.forks,
                               .values_most = gossip->options.store_max == 0 ? 0 : usage.usable / 2},
