@@ -25,6 +25,8 @@ enum {
      * bring. */
     SLICES_MAX = 16,
     SLICE_VALUES = 128,
+    SLICE_PACE = 3,    /* Slices take so many events for each new one, however long that lasts. */
+    GROWN_BYTES = 600, /* What slices add to a value: its proof, links, and half-empty pages. */
     /* After each commit, early pruning does four values for each event, in steps within these
      * bounds. It goes on by itself when the writers have paused for so long. */
     EARLY_VALUES_LEAST = 128,
@@ -45,13 +47,31 @@ static uint64_t less(uint64_t from, uint64_t part)
 
 /* ---- The levels. ---- */
 
-/* The size at which pruning begins. A value grows when it goes below the floor, and the oldest
- * events may all be values. So we begin early enough to leave room for that growth. */
+/* The size at which pruning must get ahead of the writers. A value grows when it goes below the
+ * floor, and the oldest events may all be values. So the level leaves room for their proofs. */
+static uint64_t level_of(const struct gossip *gossip, const struct gossip_usage *usage)
+{
+    const struct quota *quota = &gossip->room.quota;
+    uint64_t step = room_step(gossip);
+
+    return less(usage->usable, 2 * step + quota->wanted + less(quota->live_size.last.growth, step));
+}
+
+/* The size at which slices begin. They first enlarge the store: when a key gets its first kept
+ * value, and again while the first kept values are replaced. So they begin earlier by that much, or
+ * a write would wait for all those keys. Once three events for each value have gone, this is
+ * usually the level. */
 static uint64_t prunes_at(const struct gossip *gossip, const struct gossip_usage *usage)
 {
-    return less(usage->usable,
-                2 * room_step(gossip) + gossip->room.quota.wanted +
-                    less(gossip->room.quota.live_size.last.growth, room_step(gossip)));
+    const struct quota *quota = &gossip->room.quota;
+    const struct floor_marks *marks = &gossip->node->floor.marks;
+    uint64_t count = quota->live_size.last.count;
+    uint64_t step = room_step(gossip);
+    uint64_t growth = most(less(count, marks->kept) * GROWN_BYTES,
+                           less(3 * count, marks->passed) * (GROWN_BYTES / 3));
+
+    return least(level_of(gossip, usage),
+                 less(usage->usable, 2 * step + quota->wanted + less(growth, step / 2)));
 }
 
 /* The room that a compaction takes before it frees any: the values again, their links, and the
@@ -76,6 +96,14 @@ static uint64_t lead_of(const struct gossip *gossip, uint64_t level)
     if (node->delivery - node->floor.marks.passed < 2 * quota->live_size.last.reads)
         return 0; /* Most events may be present values, which a compaction cannot remove. */
     return spare_of(gossip);
+}
+
+/* The size at which any pruning begins. */
+static uint64_t begins_at(const struct gossip *gossip, const struct gossip_usage *usage)
+{
+    uint64_t level = level_of(gossip, usage);
+
+    return least(level - lead_of(gossip, level), prunes_at(gossip, usage));
 }
 
 /* About doubles the extra room that pruning keeps free, unless that is `enough` already. It lasts
@@ -350,10 +378,10 @@ static int review_pace(struct gossip *gossip)
 
 /* Whether to prune another step. Even below the limit we go on to remove a fork's branch whose
  * copies are pruned, or the status would keep warning of it. */
-static bool has_slice(const struct gossip *gossip, bool is_over)
+static bool has_slice(const struct gossip *gossip, const struct gossip_usage *usage)
 {
     return gossip->room.quota.kept == GOSSIP_KEPT_FOR_NOW &&
-           (is_over || reclaimable_has_work(gossip->node));
+           (usage->used > prunes_at(gossip, usage) || reclaimable_has_work(gossip->node));
 }
 
 static bool has_time(const struct gossip *gossip, unsigned steps, uint64_t end_ms)
@@ -383,16 +411,26 @@ static int run_early(struct gossip *gossip, struct gossip_usage *usage, uint64_t
     return more;
 }
 
-static int run_forced(struct gossip *gossip, struct gossip_usage *usage, uint64_t level,
+/* Whether slices only keep pace with busy writers, since the store is still below its level. */
+static bool is_paced(const struct gossip *gossip, const struct gossip_usage *usage)
+{
+    if (usage->used <= prunes_at(gossip, usage) || usage->used > level_of(gossip, usage))
+        return false;
+    return gossip->node->now_ms - gossip->node->floor.seen_ms <= EARLY_PAUSE_MS;
+}
+
+static int run_forced(struct gossip *gossip, struct gossip_usage *usage, uint64_t arrivals,
                       bool has_early_work, uint64_t end_ms)
 {
+    const struct quota *quota = &gossip->room.quota;
+    uint64_t goal = quota->pruned + SLICE_PACE * arrivals;
     int error = GOSSIP_OK;
 
-    for (unsigned i = 0; error >= 0 && has_time(gossip, i, end_ms); i++) {
-        if (!has_slice(gossip, usage->used > level))
-            break;
+    for (unsigned i = 0; error >= 0 && i < SLICES_MAX && has_slice(gossip, usage); i++) {
         if (has_early_work && may_be_patient(gossip) && quota_is_compacting(gossip))
             break; /* A slice would discard the compaction's work. */
+        if (quota->pruned >= goal && (is_paced(gossip, usage) || !has_time(gossip, i, end_ms)))
+            break; /* We have kept pace, and the rest can wait. */
         error = room_pruning_must_wait(gossip, false)
                     ? 0
                     : garbage_purge(&gossip->room.garbage, gossip->node, values_revision(gossip));
@@ -408,23 +446,24 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage, uint64_
 {
     struct gossip_node *node = gossip->node;
     struct quota *quota = &gossip->room.quota;
-    uint64_t level = prunes_at(gossip, usage);
+    uint64_t level = level_of(gossip, usage);
     uint64_t pruned = quota->pruned;
     uint64_t end_ms = handle_now_ms(gossip) + TURN_MS;
+    bool is_over;
     int more;
     int error;
 
-    review_nearness(gossip, usage->used, level - lead_of(gossip, level), level);
+    review_nearness(gossip, usage->used, begins_at(gossip, usage), level);
     quota->kept = GOSSIP_KEPT_FOR_NOW;
     more = run_early(gossip, usage, level, 4 * arrivals, end_ms);
-    error = more < 0 ? more : run_forced(gossip, usage, level, more > 0, end_ms);
-    quota->is_impatient =
-        quota->is_impatient && usage->used > level && quota->kept == GOSSIP_KEPT_FOR_NOW;
-    room_set_due(gossip, has_slice(gossip, usage->used > level) ||
+    error = more < 0 ? more : run_forced(gossip, usage, arrivals, more > 0, end_ms);
+    is_over = usage->used > prunes_at(gossip, usage);
+    quota->is_impatient = quota->is_impatient && is_over && quota->kept == GOSSIP_KEPT_FOR_NOW;
+    room_set_due(gossip, (has_slice(gossip, usage) && !is_paced(gossip, usage)) ||
                              (more > 0 && node->now_ms - node->floor.seen_ms > EARLY_PAUSE_MS));
     /* Pruning waits for another member to confirm our events. Ask now, since the store could be
      * full before the next exchange. */
-    if (usage->used > level && quota->kept == GOSSIP_KEPT_ONLY_COPY &&
+    if (is_over && quota->kept == GOSSIP_KEPT_ONLY_COPY &&
         (node->receipts.due_ms == 0 || quota->pruned > pruned))
         host_ask_members(gossip);
     if (error >= 0)
@@ -542,24 +581,21 @@ int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
         room_measure_others(gossip);
     options_write(
         ret_room,
-        &(struct gossip_room){.files = usage.files + room->others,
-                              .used = usage.used,
-                              .free = usage.free,
-                              .reserve = usage.reserve,
-                              .limit = gossip->options.store_max,
-                              .prunes_at = gossip->options.store_max == 0
-                                               ? 0
-                                               : prunes_at(gossip, &usage) -
-                                                     lead_of(gossip, prunes_at(gossip, &usage)),
-                              .pruned = quota->pruned,
-                              .is_full = room_is_refused(gossip),
-                              .kept = quota->kept,
-                              .values = live_size_of_values(&quota->live_size),
-                              .limit_needed =
-                                  gossip->options.store_max == 0 ? 0 : limit_needed(gossip, &usage),
-                              .borrowed = room->overdraft.bytes,
-                              .forks = quota->live_size.last.forks,
-                              .values_most = gossip->options.store_max == 0 ? 0 : usage.usable / 2},
+        &(struct gossip_room){
+            .files = usage.files + room->others,
+            .used = usage.used,
+            .free = usage.free,
+            .reserve = usage.reserve,
+            .limit = gossip->options.store_max,
+            .prunes_at = gossip->options.store_max == 0 ? 0 : begins_at(gossip, &usage),
+            .pruned = quota->pruned,
+            .is_full = room_is_refused(gossip),
+            .kept = quota->kept,
+            .values = live_size_of_values(&quota->live_size),
+            .limit_needed = gossip->options.store_max == 0 ? 0 : limit_needed(gossip, &usage),
+            .borrowed = room->overdraft.bytes,
+            .forks = quota->live_size.last.forks,
+            .values_most = gossip->options.store_max == 0 ? 0 : usage.usable / 2},
         sizeof(*ret_room));
     return GOSSIP_OK;
 }

@@ -15,9 +15,11 @@
  *   early    A compaction would just fit below the level, so the node runs one. It leaves what the
  *            program, the readers and the members need. Only a store that fills quickly has this
  *            state (is_quick), and only while its compactions pay (not is_late).
- *   forced   The store is above the level. After each batch the node prunes slices of its oldest
- *            events, whatever the program wanted to keep. For a while it still waits for exports
- *            and for peers that take its floor, and then no longer (is_impatient).
+ *   paced    The store would reach the level by what its first slices add to it. So for each new
+ *            event, the node prunes three of the oldest, whatever the program wanted to keep.
+ *   forced   The store is above the level, and the node prunes such slices as fast as it can. For a
+ *            while it still waits for exports and for peers that take its floor, and then no longer
+ *            (is_impatient).
  *   blocked  A forced slice has failed, because the values that it must keep did not fit.
  *   full     About one step is left (room.is_full), and that is kept for the events of peers. A
  *            write waits while pruning makes progress. Else it fails. Deletes go on.
@@ -52,7 +54,7 @@ struct quota {
     struct gossip_retention asked; /* What the program last asked to keep; all zero: nothing. */
     uint64_t streams_from;         /* As host_note_streams() has told; 0: it has not. */
 
-    /* Forced pruning. */
+    /* Paced and forced pruning. */
     bool is_impatient;
     enum gossip_kept kept; /* Why it has last stopped. */
     uint64_t wait_ms;      /* Publications wait for room until then. */
