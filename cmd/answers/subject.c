@@ -384,6 +384,25 @@ uint64_t subject_kept_for(const struct subject *subject, const struct gossip_mem
 
 #define RAISE_LIMIT "raise the limit and restart (a share in % is measured only at a start)"
 
+/* After each failed save the node forgets what its members have, and pruning waits until they have
+ * told again. That is no fault of theirs. */
+static bool is_held_by_member(const struct subject *subject)
+{
+    struct gossip_member member;
+
+    if (!subject->pruning || subject->pruning->kept != GOSSIP_KEPT_MEMBER)
+        return false;
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
+        struct gossip_health health = {.size = sizeof(health)};
+
+        if (member.hold == GOSSIP_HOLD_NONE || host_health(subject->gossip, i, &health) < 0)
+            continue;
+        if (member.hold == GOSSIP_HOLD_OLD || health.progress >= GOSSIP_PROGRESS_BEHIND)
+            return true;
+    }
+    return false;
+}
+
 struct shown_full subject_full(const struct subject *subject)
 {
     struct gossip_health health = {.size = sizeof(health)};
@@ -398,7 +417,7 @@ struct shown_full subject_full(const struct subject *subject)
         return SHOWN_FULL(UNKEPT, UNKEPT_REMEDY);
     if (!room.is_full && strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR))
         return SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY);
-    if (room.limit == 0 && subject->pruning && subject->pruning->kept == GOSSIP_KEPT_MEMBER)
+    if (room.limit == 0 && is_held_by_member(subject))
         return SHOWN_FULL(
             FULL_DISK ", and a member lacks the oldest event",
             "free some space, or start the full nodes with a --store-max that fits the disk");

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -308,6 +309,16 @@ static int real_allocate(struct file_system *files, const char *path, uint64_t s
     return number == 0 ? GOSSIP_OK : file_failed(explanation, path, "hold room back in it");
 }
 
+static uint64_t real_available(struct file_system *files, const char *path)
+{
+    struct statvfs volume;
+
+    (void)files;
+    if (statvfs(path, &volume) < 0 || volume.f_blocks == 0)
+        return UINT64_MAX;
+    return (uint64_t)volume.f_bavail * volume.f_frsize;
+}
+
 static int real_lock(struct file_system *files, const char *path, const char *what, int *ret_lock,
                      struct explanation *explanation)
 {
@@ -340,6 +351,7 @@ static const struct file_system_ops real_ops = {
     .replace = real_replace,
     .overwrite = real_overwrite,
     .allocate = real_allocate,
+    .available = real_available,
     .lock = real_lock,
     .unlock = real_unlock,
     .pin = real_pin,

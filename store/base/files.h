@@ -79,6 +79,9 @@ struct file_system_ops {
     int (*allocate)(struct file_system *files, const char *path, uint64_t size,
                     struct explanation *explanation);
 
+    /* How many more bytes the volume of path has for us; UINT64_MAX if it does not tell. */
+    uint64_t (*available)(struct file_system *files, const char *path);
+
     /* Takes the lock file path, or fails at once. *ret_lock, which is not negative, stands for the
      * lock until unlock(). what is the locked thing, for explanations. LOCKED, NOT_FOUND (no such
      * directory), PERMISSION, FULL, IO. */

@@ -373,6 +373,15 @@ static int table_allocate(struct file_system *system, const char *path, uint64_t
     return explained(number, explanation, path, "hold room back in it");
 }
 
+static uint64_t table_available(struct file_system *system, const char *path)
+{
+    const struct virtual_disk *disk = disk_of(system);
+    uint64_t used = disk->room == UINT64_MAX ? 0 : virtual_files_used(&disk->files);
+
+    (void)path;
+    return disk->room > used ? disk->room - used : 0;
+}
+
 static int table_lock(struct file_system *system, const char *path, const char *what, int *ret_lock,
                       struct explanation *explanation)
 {
@@ -413,6 +422,7 @@ const struct file_system_ops virtual_operations = {
     .replace = table_replace,
     .overwrite = table_overwrite,
     .allocate = table_allocate,
+    .available = table_available,
     .lock = table_lock,
     .unlock = table_unlock,
 };

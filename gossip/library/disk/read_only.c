@@ -57,6 +57,7 @@ int read_only_begin(struct gossip *gossip, bool is_floor)
         gossip->next = gossip->first;
     room_note_full(gossip, is_floor);
     quota_note_full(gossip, is_floor);
+    volume_note_full(gossip);
     gossip->full_saves++;
     if (gossip->read_only) {
         retry_wait(&room->retry, handle_now_ms(gossip));
