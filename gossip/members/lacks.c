@@ -218,6 +218,22 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
                      : holdings->advanced_ms);
 }
 
+bool lacks_is_outrun(const struct gossip_node *node, const struct peer *peer)
+{
+    struct gossip_dot excess = node->budgets.last_excess;
+    const struct holdings *holdings = &peer->holdings;
+
+    if (excess.seq == 0 || peer->state != GOSSIP_PEER_ALIVE || !holdings->is_known)
+        return false;
+    if (!holdings_is_present(node, peer) || !holdings_keeps_events(node, peer))
+        return false;
+    if (gossip_vclock_covers_dot(&holdings->clock, excess.author, excess.seq))
+        return false;
+    /* A peer with a floor may only have taken it when it joined. Then it soon falls behind. */
+    return (holdings->has_receipt && (holdings->flags & RECEIPT_HAS_FLOOR) == 0) ||
+           lacks_judge_theirs(node, peer) >= GOSSIP_PROGRESS_BEHIND;
+}
+
 /* Whether the reason for which we noted a gap with peer still holds. */
 static bool is_gap_open(const struct gossip_node *node, const struct peer *peer)
 {

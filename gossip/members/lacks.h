@@ -29,6 +29,10 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
 /* Whether peer has lacked events for long, and has taken none meanwhile, as with a full disk. */
 bool lacks_takes_nothing(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether peer lacks own events that came faster than its budget allows unless it prunes them, and
+ * seems not to prune. */
+bool lacks_is_outrun(const struct gossip_node *node, const struct peer *peer);
+
 /* peer has started again, as a full node seems to after each failed save. That is no progress, so
  * we go on following what it lacked before. */
 void lacks_inherit(struct peer *peer, const struct lack *before);
