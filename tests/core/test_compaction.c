@@ -153,6 +153,59 @@ GUARD(compaction_with_other_links_than_planned_leaves_its_work_to_slices)
     assert_int_equal(floor_now(), BEFORE + PUTS - KEYS);
 }
 
+static size_t count_links(struct kept kept)
+{
+    uint8_t key[LINKS_KEY_SIZE];
+    size_t count = 0;
+
+    while (kept_next_links(kept, count == 0, key) == 1)
+        count++;
+    return count;
+}
+
+/* Publishes the keys under one seal, so that they share links. */
+static void put_together(const char *const *keys)
+{
+    for (; *keys != NULL; keys++) {
+        struct publish_terms terms = {0};
+
+        snprintf(terms.key, sizeof(terms.key), "%s", *keys);
+        OK(try_publish(n1, &terms, 1));
+    }
+    commit(n1);
+    lose_mail();
+}
+
+GUARD(old_links_are_written_after_their_values_and_only_if_used)
+{
+    for (int has_room = 0; is_case(has_room, 2); has_room++) {
+        struct old_links *links;
+
+        halt(2);
+        put_together((const char *[]){"a", "b", "c", "d", NULL});
+        put_together((const char *[]){"e", "f", NULL});
+        put_together((const char *[]){"k0", "k1", NULL});
+        prune_all_but(n1, 0);
+        assert_int_equal(count_links(kept_of(n1)), 3);
+        for (unsigned i = 0; i < PUTS; i++)
+            put_together((const char *[]){key_of(i), NULL});
+        confirm_all();
+        rules = (struct gossip_retention){.values_max = 1};
+        while (n1->floor.compaction == NULL || n1->floor.compaction->old_links.count == 0)
+            assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+        links = &n1->floor.compaction->old_links;
+        links->count += has_room ? 0 : links->capacity; /* Further seals get no entry. */
+        while (n1->floor.compaction->stage == COMPACTION_COPYING)
+            assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+        links->count -= has_room ? 0 : links->capacity;
+        assert_int_equal(count_links(kept_spare(n1)), !has_room);
+        while (slice().events == 0)
+            assert_non_null(n1->floor.compaction);
+        assert_int_equal(count_links(kept_of(n1)), 2);
+        OK(gossip_verify(world_gossip(halted_world, 0), report, NULL, NULL));
+    }
+}
+
 GUARD(limited_member_gets_no_budget_back)
 {
     for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
@@ -224,6 +277,7 @@ int main(void)
         GUARD_TEST(restart_after_any_slice_loses_nothing),
         GUARD_TEST(compaction_finishs_only_if_nothing_has_changed),
         GUARD_TEST(compaction_with_other_links_than_planned_leaves_its_work_to_slices),
+        GUARD_TEST(old_links_are_written_after_their_values_and_only_if_used),
         GUARD_TEST(limited_member_gets_no_budget_back),
         GUARD_TEST(compaction_that_nobody_goes_on_with_may_be_swept),
         GUARD_TEST(log_does_not_read_what_a_compaction_has_left),

@@ -13,6 +13,7 @@ import json
 import os
 import pty
 import random
+import re
 import select
 import shutil
 import signal
@@ -99,7 +100,7 @@ class DiskTest(RetentionFixture):
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
 
     def test_limit_keeps_values(self):
-        self.pair(*LIMIT)
+        a, _ = self.pair(*LIMIT)
         taken = []
 
         def fill():
@@ -111,10 +112,26 @@ class DiskTest(RetentionFixture):
         wait_until(fill, "values fill the store")
         self.assertGreater(len(taken), 50)
         self.assertIn("a floor may not fit", self.do("a", "status"))
+        self.assertLess(*(a.lines.index(line) for line in (a.wait_line("kind=store-max"), a.wait_line("event=limit-reached"))))
         self.assertEqual(len(self.do("a", "keys", "k").split()), len(taken) + 1)
         for number in taken[:40]:
             wait_until(lambda number=number: self.call("a", "delete", f"k{number}").code == 0, "deletes")
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
+
+    def test_the_limit_that_a_warning_names_would_do(self):
+        node = self.up("a", *LIMIT)
+        rounds = (b"key,value\n" + b"".join(b"k%d,%0200d\n" % (key, i) for key in range(1200)) for i in range(99))
+        self.do("a", "load", "-", stdin=next(rounds))
+        node.wait_line("kind=store-max")
+        wait_until(lambda: self.one("a", "status")["disk"]["values"] > 1200 * 500, "all values are counted")
+        needed = int(re.search(r"a limit of (\d+)MiB would do", self.do("a", "status", "--exit-code"))[1])
+        self.assertIn(f"gossip_store_limit_needed_bytes {needed * MIB}", self.metrics("a"))
+        self.assertEqual(self.request("a", "/readyz").status, 200)
+        node.end()
+        self.up("a", "--store-max", f"{needed}MiB")
+        while self.one("a", "status")["floor"]["events"] < 2400:
+            self.do("a", "load", "-", stdin=next(rounds))
+        self.assertNotIn("values take", self.do("a", "status"))
 
     def fall_behind_deleted_load(self):
         """The shop b is stopped. It is full of values that a has deleted, and has an event that a lacks."""

@@ -10,17 +10,24 @@ enum { WRITER, PEER, KEYS = 300, AT_ONCE = 100, MIB = 1 << 20 };
 static struct world *world;
 static uint64_t written;
 
-static void begin_steady(struct story *story, const char *config)
+/* The last node gets a configuration of its own. */
+static void begin_steady_with(struct story *story, unsigned nodes, const char *config,
+                              const char *last)
 {
-    world = story_begin_with(story, 2,
+    world = story_begin_with(story, nodes,
                              &(struct world_options){.has_reserve = true, .examine_every = 100000});
     written = 0;
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < nodes; i++) {
         world_stop(world, i);
-        world_configure(world, i, config);
+        world_configure(world, i, i + 1 < nodes ? config : last);
         world_start(world, i);
     }
     world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
+}
+
+static void begin_steady(struct story *story, const char *config)
+{
+    begin_steady_with(story, 2, config, config);
 }
 
 static struct gossip_node *node_of(unsigned number)
@@ -28,24 +35,44 @@ static struct gossip_node *node_of(unsigned number)
     return world_gossip(world, number)->node;
 }
 
-/* Puts the keys in turn, some at once and then a pause. */
-static void write_some(uint64_t count, uint64_t keys, size_t size, uint64_t pause_ms)
+/* Puts a key. A pause follows after some puts. */
+static void write_key(uint64_t number, size_t size, uint64_t pause_ms)
 {
     static const char value[4000];
+    char key[24];
 
-    for (uint64_t end = written + count; written < end;) {
-        char key[24];
+    snprintf(key, sizeof(key), "k%u", (unsigned)number);
+    assert_true(
+        world_publish_with(world, WRITER,
+                           &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                        .key = key,
+                                                        .data = value,
+                                                        .data_size = size}));
+    if (++written % AT_ONCE == 0)
+        world_run(world, pause_ms);
+}
 
-        snprintf(key, sizeof(key), "k%u", (unsigned)(written * 7 % keys));
-        assert_true(world_publish_with(
-            world, WRITER,
-            &(struct gossip_publication){.size = sizeof(struct gossip_publication),
-                                         .key = key,
-                                         .data = value,
-                                         .data_size = size}));
-        if (++written % AT_ONCE == 0)
-            world_run(world, pause_ms);
-    }
+/* Puts the keys in turn. */
+static void write_some(uint64_t count, uint64_t keys, size_t size, uint64_t pause_ms)
+{
+    for (uint64_t end = written + count; written < end;)
+        write_key(written * 7 % keys, size, pause_ms);
+}
+
+static struct gossip_room room_of(unsigned number)
+{
+    struct gossip_room room = {.size = sizeof(room)};
+
+    assert_int_equal(gossip_room(world_gossip(world, number), &room), GOSSIP_OK);
+    return room;
+}
+
+static uint64_t count_refused(void)
+{
+    struct world_stats stats;
+
+    world_stats(world, &stats);
+    return stats.refused;
 }
 
 static uint64_t count_stored(unsigned number)
@@ -99,7 +126,6 @@ static void limit_prunes_early_only_in_a_hurry_and_only_what_is_read(struct stor
 
     for (int why = 0; why < CASES; why++) {
         const struct quota *quota;
-        struct gossip_room room = {.size = sizeof(room)};
         uint64_t level = 0;
 
         begin_steady(story,
@@ -107,8 +133,7 @@ static void limit_prunes_early_only_in_a_hurry_and_only_what_is_read(struct stor
         quota = &world_gossip(world, PEER)->room.quota;
         host_note_streams(world_gossip(world, PEER), why == UNREAD ? 1 : UINT64_MAX);
         while (quota->pruned == 0) {
-            assert_int_equal(gossip_room(world_gossip(world, PEER), &room), GOSSIP_OK);
-            level = room.used;
+            level = room_of(PEER).used;
             write_some(AT_ONCE, KEYS, 3000, why == SLOW ? 3 * STORY_MINUTE_MS : STORY_SECOND_MS);
         }
         /* Forced pruning begins two sixteenths below what is usable. */
@@ -163,6 +188,103 @@ static void small_write_starts_no_count_of_all_keys(struct story *story)
     story_end(story);
 }
 
+/* Each lasting key comes among many puts that are replaced, so it keeps a long chain of links. */
+static void lasting_values_count_with_their_links(struct story *story)
+{
+    struct gossip_room room;
+
+    begin_steady(story, "store-max = 4MiB\n");
+    do {
+        for (int i = 0; i < 10 * AT_ONCE; i++)
+            write_key(written % 64 == 0 ? written : 1 + written % 50, 100, STORY_SECOND_MS);
+        room = room_of(WRITER);
+        assert_int_equal(count_refused(), 0);
+    } while (room.values <= room.values_most / 5 * 4);
+    assert_true(room.values > 1000 * (written / 64));
+    assert_true(room.limit_needed > 2 * room.limit);
+    story_end(story);
+}
+
+/* Slices give all these values their proofs before they free any room. */
+static void first_slices_keep_pace_and_fill_no_store(struct story *story)
+{
+    enum { MANY_KEYS = 2700 };
+
+    begin_steady(story, "store-max = 8MiB\n");
+    while (node_of(WRITER)->floor.marks.passed < 2 * (uint64_t)MANY_KEYS) {
+        uint64_t before = node_of(WRITER)->floor.marks.passed;
+
+        write_some(AT_ONCE, MANY_KEYS, 200, 500);
+        assert_in_range(node_of(WRITER)->floor.marks.passed - before, 0, 10 * AT_ONCE);
+        assert_int_equal(world_gossip(world, WRITER)->room.full_ms, 0);
+    }
+    story_end(story);
+}
+
+static void events_gather_only_while_the_volume_has_room(struct story *story)
+{
+    enum { ROOMY, SMALL, TINY, CASES, LARGE_KEYS = 800 };
+
+    for (int why = 0; why < CASES; why++) {
+        uint64_t most = 0;
+
+        begin_steady(story, "keep = 100\n");
+        if (why != ROOMY)
+            virtual_disk_set_room(world_disk(world, WRITER), why == SMALL ? 18 * MIB : 13 * MIB);
+        while (written < 8 * (uint64_t)LARGE_KEYS) {
+            write_some(AT_ONCE, LARGE_KEYS, 3000, STORY_SECOND_MS);
+            most = count_stored(WRITER) > most ? count_stored(WRITER) : most;
+        }
+        assert_int_equal(count_refused(), 0);
+        assert_int_equal(most > 3 * (uint64_t)LARGE_KEYS, why == ROOMY);
+        story_end(story);
+    }
+}
+
+/* Other files fill the volume at once, when many events have gathered. */
+static void full_volume_ends_the_gathering(struct story *story)
+{
+    uint64_t refused;
+
+    begin_steady(story, "keep = 100\n");
+    while (written < 5 * (uint64_t)KEYS || count_stored(WRITER) < 3 * (uint64_t)KEYS)
+        write_some(AT_ONCE, KEYS, 3000, STORY_SECOND_MS);
+    virtual_disk_set_room(world_disk(world, WRITER), room_of(WRITER).files);
+    write_some(2000, KEYS, 3000, STORY_SECOND_MS);
+    refused = count_refused();
+    write_some(3000, KEYS, 3000, STORY_SECOND_MS);
+    assert_int_equal(count_refused(), refused);
+    story_end(story);
+}
+
+static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *story)
+{
+    enum { ARCHIVE = 2, ALL_PRUNE = 0, HOLDS_BACK, OTHERS_BUILD_ON_IT, CASES };
+
+    for (int why = 0; why < CASES; why++) {
+        begin_steady_with(story, 3, "keep = 10\n", why == ALL_PRUNE ? "keep = 10\n" : "");
+        for (unsigned i = 0; i < 3; i++) /* A default that a short story can use up. */
+            node_of(i)->budgets.limits[GOSSIP_BUDGET_EVENTS] = 200;
+        while (written < 3000) {
+            write_some(AT_ONCE, 20, 20, STORY_SECOND_MS);
+            if (why == OTHERS_BUILD_ON_IT)
+                story_tells(world, PEER, "an order");
+        }
+        if (why != OTHERS_BUILD_ON_IT)
+            assert_int_equal(host_outruns_budget(world_gossip(world, WRITER)), why == HOLDS_BACK);
+        assert_int_equal(host_find_above_budget(world_gossip(world, ARCHIVE), true) != NULL,
+                         why == OTHERS_BUILD_ON_IT);
+        assert_true(world_run_until(world, story_in_step, 10 * (uint64_t)STORY_MINUTE_MS));
+        assert_false(host_outruns_budget(world_gossip(world, WRITER)));
+        story_end(story);
+    }
+}
+
+GUARD(lasting_values_count_with_their_links, WORLD_SQLITE)
+GUARD(first_slices_keep_pace_and_fill_no_store, WORLD_SQLITE)
+GUARD(events_gather_only_while_the_volume_has_room, WORLD_SQLITE)
+GUARD(full_volume_ends_the_gathering, WORLD_SQLITE)
+GUARD(both_ends_tell_of_a_writer_that_outruns_an_archive, WORLD_SQLITE)
 GUARD(keep_waits_until_a_compaction_pays, WORLD_SQLITE)
 GUARD(budget_counts_what_the_store_keeps, WORLD_SQLITE)
 GUARD(limit_prunes_early_only_in_a_hurry_and_only_what_is_read, WORLD_SQLITE)
@@ -173,6 +295,11 @@ GUARD(small_write_starts_no_count_of_all_keys, WORLD_SQLITE)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        STORY_TEST(lasting_values_count_with_their_links),
+        STORY_TEST(first_slices_keep_pace_and_fill_no_store),
+        STORY_TEST(events_gather_only_while_the_volume_has_room),
+        STORY_TEST(full_volume_ends_the_gathering),
+        STORY_TEST(both_ends_tell_of_a_writer_that_outruns_an_archive),
         STORY_TEST(keep_waits_until_a_compaction_pays),
         STORY_TEST(budget_counts_what_the_store_keeps),
         STORY_TEST(limit_prunes_early_only_in_a_hurry_and_only_what_is_read),
