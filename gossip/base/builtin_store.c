@@ -31,15 +31,6 @@ bool builtin_store_is_removed(struct gossip_store *store)
            builtin->is_removed(store);
 }
 
-uint64_t builtin_store_available(struct gossip_store *store)
-{
-    struct builtin_store *builtin = (struct builtin_store *)store;
-
-    if (store->ops->explain != builtin_store_explain || builtin->available == NULL)
-        return UINT64_MAX;
-    return builtin->available(store);
-}
-
 struct gossip_table *gossip_store_table(struct gossip_store *store)
 {
     if (store->ops->explain != builtin_store_explain)

@@ -30,7 +30,6 @@ struct builtin_store {
     int (*check_process)(struct gossip_store *store);
     enum store_files (*files)(struct gossip_store *store, bool looks); /* NULL: it has none. */
     bool (*is_removed)(struct gossip_store *store);                    /* Likewise. */
-    uint64_t (*available)(struct gossip_store *store);                 /* Likewise. */
 };
 
 /* Whether no start would find what the store saves now, because its files were removed with their
@@ -40,9 +39,6 @@ bool builtin_store_is_removed(struct gossip_store *store);
 /* The state that the store knows. If looks, it first looks anew and rescues, which can take long.
  */
 enum store_files builtin_store_files(struct gossip_store *store, bool looks);
-
-/* How many more bytes the store's volume has for it; UINT64_MAX if that is not known. */
-uint64_t builtin_store_available(struct gossip_store *store);
 
 /* CHILD if a built-in store belongs to the parent of this process. */
 int builtin_store_check_process(struct gossip_store *store);

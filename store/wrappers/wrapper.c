@@ -242,11 +242,6 @@ static bool wrapped_is_removed(struct gossip_store *store)
     return builtin_store_is_removed(((struct wrapper *)store)->inner);
 }
 
-static uint64_t wrapped_available(struct gossip_store *store)
-{
-    return builtin_store_available(((struct wrapper *)store)->inner);
-}
-
 static void wrapped_close(struct gossip_store *store)
 {
     struct gossip_store *inner = wrapper_of(store)->inner;
@@ -266,9 +261,9 @@ void wrapper_start(struct wrapper *wrapper, struct gossip_store *inner, wrapper_
                                         .close = wrapped_close},
                                 .inner = inner,
                                 .around = around};
-    wrapper->builtin = (struct builtin_store){
-        {&wrapper->ops}, gossip_store_table(inner), wrapped_explain,  wrapped_check_process,
-        wrapped_files,   wrapped_is_removed,        wrapped_available};
+    wrapper->builtin = (struct builtin_store){{&wrapper->ops}, gossip_store_table(inner),
+                                              wrapped_explain, wrapped_check_process,
+                                              wrapped_files,   wrapped_is_removed};
     if (abilities & GOSSIP_STORE_EVENTS) {
         wrapper->ops.read = wrapped_read;
         wrapper->ops.follow = wrapped_follow;

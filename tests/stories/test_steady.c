@@ -241,12 +241,17 @@ static void events_gather_only_while_the_volume_has_room(struct story *story)
     }
 }
 
-/* Other files fill the volume at once, when many events have gathered. */
+/* Other files fill the volume at once, when many events have gathered. The table is that of a
+ * program from before available(), so only the failed saves tell. */
 static void full_volume_ends_the_gathering(struct story *story)
 {
+    static struct gossip_table_ops earlier;
     uint64_t refused;
 
     begin_steady(story, "keep = 100\n");
+    earlier = *node_of(WRITER)->floor.table->ops;
+    earlier.size = offsetof(struct gossip_table_ops, available);
+    node_of(WRITER)->floor.table->ops = &earlier;
     while (written < 5 * (uint64_t)KEYS || count_stored(WRITER) < 3 * (uint64_t)KEYS)
         write_some(AT_ONCE, KEYS, 3000, STORY_SECOND_MS);
     virtual_disk_set_room(world_disk(world, WRITER), room_of(WRITER).files);

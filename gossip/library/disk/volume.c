@@ -1,6 +1,5 @@
 #include "gossip/library/disk/volume.h"
 
-#include "gossip/base/builtin_store.h"
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
 
@@ -26,8 +25,12 @@ void volume_note_full(struct gossip *gossip)
 static uint64_t room_left(const struct gossip *gossip, const struct gossip_usage *usage)
 {
     const struct volume *volume = &gossip->room.volume;
-    uint64_t available = least(builtin_store_available(gossip->options.store), UINT64_MAX / 2);
+    struct gossip_table *table = gossip->node->floor.table;
+    uint64_t available = UINT64_MAX / 2;
 
+    if (table->ops->size > offsetof(struct gossip_table_ops, available) &&
+        table->ops->available != NULL)
+        available = least(available, table->ops->available(table));
     if (volume->full_ms > gossip->node->now_ms)
         available = least(available, volume->full_files - least(volume->full_files, usage->files));
     return available + usage->free;
@@ -50,6 +53,8 @@ int volume_work(struct gossip *gossip, const struct room_look *look)
     volume->delivery = gossip->node->delivery;
     if ((gossip->room.quota.asked.flags & GOSSIP_PRUNE_PATIENTLY) == 0)
         return GOSSIP_OK;
+    if (gossip->room.is_full && gossip->options.store_max == 0)
+        volume_note_full(gossip);
     if (look->is_periodic) {
         uint64_t grown = volume->used == 0 ? 0 : usage->used - least(usage->used, volume->used);
 
