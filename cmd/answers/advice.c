@@ -1,9 +1,11 @@
 #include "cmd/answers/advice.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "gossip/library/host.h"
 #include "store/base/explanation.h"
+#include "transport/address.h"
 
 enum { KEY_BYTES = 8 };
 
@@ -49,6 +51,15 @@ static bool takes(const char **step, const char *mark)
     return true;
 }
 
+void advice_write_address(const struct gossip_address *address,
+                          char ret_text[GOSSIP_ADDRESS_TEXT_MAX])
+{
+    if (address_is_stream(address))
+        snprintf(ret_text, GOSSIP_ADDRESS_TEXT_MAX, "the other end of a WebSocket");
+    else
+        gossip_address_to_text(address, ret_text);
+}
+
 void advice_add(const struct subject *subject, const char *step, size_t index,
                 struct text *ret_text)
 {
@@ -57,7 +68,7 @@ void advice_add(const struct subject *subject, const char *step, size_t index,
     bool has_peer = host_peer(subject->gossip, index, &peer) == GOSSIP_OK;
 
     if (peer.address.port != 0)
-        gossip_address_to_text(&peer.address, address);
+        advice_write_address(&peer.address, address);
     while (*step) {
         if (takes(&step, "{dir}"))
             add_directory(subject, ret_text);

@@ -18,6 +18,10 @@
 void advice_add(const struct subject *subject, const char *step, size_t index,
                 struct text *ret_text);
 
+/* Writes an address for advice. That of a WebSocket is made up, and would mislead. */
+void advice_write_address(const struct gossip_address *address,
+                          char ret_text[GOSSIP_ADDRESS_TEXT_MAX]);
+
 /* How a backup's data gets into another cluster. */
 #define COPY_VALUES                                                                                \
     "pipe `gossip view --backup FILE --json` into `gossip load` at a node of the new cluster"

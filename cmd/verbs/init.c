@@ -269,7 +269,7 @@ static enum exit_code join_again(struct new_node *node, const char *path)
 
 static enum exit_code run_join(struct command_line *line)
 {
-    struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS};
+    struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS, .tries_url = true};
     struct new_node node = {.verb = "join", .guest = &guest};
     enum exit_code code;
 

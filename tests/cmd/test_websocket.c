@@ -5,10 +5,12 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/server/invite/line.h"
 #include "cmd/server/websocket/frames.h"
+#include "cmd/server/websocket/proxy.h"
 #include "cmd/server/websocket/upgrade.h"
 #include "gossip/base/crypto.h"
 #include "gossip/gossip.h"
@@ -130,6 +132,47 @@ static void test_frames(void **state)
     }
 }
 
+static void test_a_refused_password_is_tried_rarely(void **state)
+{
+    enum { QUARTER_MS = 15 * 60000, QUARTERS = 100 };
+    struct logins logins = {0};
+    unsigned refusals = 0;
+
+    (void)state;
+    for (uint64_t ms = 0; ms < (uint64_t)QUARTERS * QUARTER_MS; ms += 500) {
+        if (logins_may_try(&logins, 1 + ms)) {
+            logins_note_refusal(&logins, 1 + ms);
+            refusals++;
+        }
+        assert_in_range(refusals, 1 + ms / QUARTER_MS, 3 + ms / QUARTER_MS);
+    }
+}
+
+static void test_who_has_an_account_at_the_proxy(void **state)
+{
+    static const char *const names[] = {"http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy",
+                                        "ALL_PROXY"};
+    static const struct {
+        const char *name, *proxy, *url;
+        bool has_user;
+    } rows[] = {
+        {"https_proxy", "http://ann:sesame@proxy:3128", "wss://hub/", true},
+        {"HTTPS_PROXY", "ann:sesame@proxy", "wss://hub/", true},
+        {"ALL_PROXY", "http://ann@proxy", "ws://hub/", true},
+        {"https_proxy", "http://ann:sesame@proxy", "ws://hub/", false},
+        {"https_proxy", "http://proxy:3128", "wss://hub/", false},
+        {"https_proxy", "http://:@proxy:3128", "wss://hub/", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        for (size_t name = 0; name < sizeof(names) / sizeof(*names); name++)
+            assert_int_equal(unsetenv(names[name]), 0);
+        assert_int_equal(setenv(rows[i].name, rows[i].proxy, 1), 0);
+        assert_int_equal(proxy_has_user(rows[i].url), rows[i].has_user);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +180,8 @@ int main(void)
         cmocka_unit_test(test_an_invitation_leads_to_no_link_local_address),
         cmocka_unit_test(test_upgrade),
         cmocka_unit_test(test_frames),
+        cmocka_unit_test(test_a_refused_password_is_tried_rarely),
+        cmocka_unit_test(test_who_has_an_account_at_the_proxy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,6 +40,23 @@ async def main():
         await asyncio.Future()
 asyncio.run(main())
 """
+# An office's proxy, which also offers Kerberos. It takes the login in a file, and notes each wrong one.
+OFFICE = r"""
+import base64, pathlib, select, socket, socketserver, sys
+class Proxy(socketserver.StreamRequestHandler):
+    def handle(self):
+        while head := b"".join(iter(self.rfile.readline, b"\r\n")) if self.rfile.peek() else None:
+            if base64.b64encode(pathlib.Path(sys.argv[1]).read_bytes()) in head:
+                hub = socket.create_connection(("127.0.0.1", 443))
+                self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+                while data := (end := select.select([hub, self.request], [], [])[0][0]).recv(65536):
+                    (self.request if end is hub else hub).sendall(data)
+                return
+            print("office:", "failed login" if b"Proxy-Authorization: Basic" in head else "no login", flush=True)
+            self.wfile.write(b"HTTP/1.1 407 No\r\nProxy-Authenticate: Negotiate\r\nProxy-Authenticate: Basic realm=x\r\n"
+                             b"Content-Length: 0\r\n\r\n")
+socketserver.ThreadingTCPServer(("", 3128), Proxy).serve_forever()
+"""
 IDLERS = """
 import socket, time
 while True:
@@ -57,12 +74,13 @@ def listens(machine, port):
     until(lambda: f":{port} " in machine.run("ss -Hltn"), f"port {port} is open")
 
 
-def start_nginx(hub):
+def start_nginx(hub, upstream="server 127.0.0.1:7443;"):
     place = hub.site.place
     folders = "".join(f"{name}_temp_path {place}/t; " for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     Path(place, "nginx.conf").write_text(
         f"daemon off; master_process off; pid nginx.pid; events {{ worker_connections 1000; }} http {{ access_log off; {folders}"
-        f"server {{ listen 443 ssl http2; ssl_certificate c.pem; ssl_certificate_key k.pem; {settings('nginx')} }} }}")
+        f"server {{ listen 443 ssl http2; ssl_certificate c.pem; ssl_certificate_key k.pem; "
+        f"{settings('nginx').replace('127.0.0.1:7443', 'hubs')} }} upstream hubs {{ {upstream} }} }}")
     process = hub.spawn("nginx", "-p", place, "-c", "nginx.conf", "-e", "stderr")
     listens(hub, 443)
     return process
@@ -123,7 +141,7 @@ def laptop_joins(site, start_proxy):
     hub.kill()
     laptop.gossip("put", "alone", "1")
     until(lambda: laptop.gossip("status", "--exit-code", check=False).returncode != 0, "the hub is missed")
-    assert "no route" not in laptop.gossip("status").stdout
+    assert not re.search("no route|UDP pass .*websocket-", laptop.gossip("status").stdout)
 
 
 def join_names_the_url(site):
@@ -165,6 +183,60 @@ def office_has_a_proxy(site):
     laptop.start(env=env)
     exchange(hub, laptop, "k")
     assert "sesame" not in laptop.log() + laptop.gossip("status").stdout
+
+
+def old_password_locks_no_account(site):
+    hub, laptop, env = prepare(site)
+    start_nginx(hub)
+    hub.drop(UDP, "iifname laptop tcp dport 443")
+    assert "https_proxy must name it" in join(hub, laptop, env, check=False).stderr
+    login = Path(site.place, "login")
+    login.write_text("ann:new")
+    hub.spawn(sys.executable, "-c", OFFICE, login)
+    listens(hub, 3128)
+    env["https_proxy"] = f"http://ann:old@{HUB}:3128"
+    assert "status 407" in join(hub, laptop, env, check=False).stderr
+    assert hub.log().count("failed login") == 1
+    login.write_text("ann:old")
+    join(hub, laptop, env)
+    login.write_text("ann:new")
+    laptop.start("--join", URL + "/second", env=env)
+    for address in range(10, 14):  # Each new address makes the node call at once.
+        calls = hub.log().count("no login")
+        laptop.run(f"ip address add 203.0.113.{address}/24 dev hub")
+        until(lambda calls=calls: hub.log().count("no login") > calls + 1, "the node calls again")
+    assert 2 <= hub.log().count("failed login") <= 3, hub.log()
+    until(lambda: re.search(f"{URL}\\S* fails: the proxy answers with status 407",
+                            laptop.gossip("status", "--exit-code", check=False).stderr), "the verdict names the URL")
+
+
+def wrong_url_is_found_at_home(site):
+    hub, laptop, env = prepare(site, f"wss://{HUB}/mistyped")
+    start_nginx(hub)
+    hub.drop()
+    assert re.search("warning: .*/mistyped fails: .*404", join(hub, laptop, env).stderr)
+    laptop.start(env=env)
+    exchange(hub, laptop, "k")
+    assert ways(laptop)["urls"][0]["state"] == "unneeded" and "not been tried" in laptop.gossip("status").stdout
+    assert "libcurl" not in Path(f"/proc/{laptop.node.pid}/maps").read_text()
+    laptop.kill()
+    laptop.start("--join", f"wss://{HUB}/mistyped", env=env)
+    await_state(laptop, "failing")
+
+
+def hubs_share_a_url(site):
+    hub, laptop, env = prepare(site)
+    second = f"{site.place}/second"
+    subprocess.run([GOSSIP, "init", "--dir", second, "--name", "second", "--cluster", hub.directory + "/cluster.key"],
+                   check=True, capture_output=True)
+    hub.spawn(GOSSIP, "node", "--dir", second, "--listen", "127.0.0.1:7002", "--websocket", "127.0.0.1:7444")
+    listens(hub, 7444)
+    nginx = start_nginx(hub, "server 127.0.0.1:7444;")
+    assert "if several nodes share that URL" in join(hub, laptop, env, check=False).stderr
+    nginx.kill()
+    nginx.wait()
+    start_nginx(hub, "server 127.0.0.1:7444; server 127.0.0.1:7443;")
+    join(hub, laptop, env)
 
 
 def earlier_member_changes_ways(site):
@@ -259,6 +331,7 @@ class WebSocketTest(unittest.TestCase):
         machines.side_by_side(self, GOSSIP, [
             (laptop_joins, start_nginx), (laptop_joins, start_caddy), (office_has_a_proxy,), (earlier_member_changes_ways,),
             (join_names_the_url,), (second_name_leads_back_to_udp,), (others_speak_our_frames,),
+            (old_password_locks_no_account,), (wrong_url_is_found_at_home,), (hubs_share_a_url,),
             (nothing_acknowledged_is_lost, random.randrange(10**9))])
 
     @unittest.skipIf("GOSSIP_TEST_FEW" in os.environ, "it takes minutes")

@@ -22,6 +22,8 @@ struct guest {
     bool may_rename; /* Nobody has chosen the name. If a member has it, try NAME-2, NAME-3 ... */
     char numbered[GOSSIP_NAME_MAX + 1];
     uint32_t timeout_ms;
+    bool tries_url; /* Call the invitation's URL even if UDP answers, and warn if that fails. */
+    uint64_t refused_ms; /* As in struct logins. It lasts while several names are tried. */
     char answered[INVITE_ADDRESSES_SIZE]; /* Is set to the address at which the inviter is. */
 };
 

@@ -12,9 +12,14 @@ enum { CALL_TROUBLE_SIZE = 256 };
 
 struct call;
 
-/* Begins to connect, and writes to the eventfd wake when that has ended. If is_invited, link-local
- * addresses are refused. Returns NULL, and the reason, if it cannot begin. */
-struct call *call_begin(const char *url, bool is_invited, int wake,
+enum call_flag {
+    CALL_IS_INVITED = 1,  /* Link-local addresses are refused. */
+    CALL_NO_PASSWORD = 2, /* A proxy gets a ticket of Kerberos at most. */
+};
+
+/* Begins to connect, and writes to the eventfd wake when that has ended. Returns NULL, and the
+ * reason, if it cannot begin. url is lent until the call ends. */
+struct call *call_begin(const char *url, unsigned flags, int wake,
                         char ret_trouble[CALL_TROUBLE_SIZE]);
 
 bool call_is_ready(const struct call *call);
@@ -23,8 +28,12 @@ bool call_is_ready(const struct call *call);
  * never has a proxy's password. */
 int call_finish(struct call *call, char ret_trouble[CALL_TROUBLE_SIZE]);
 
+/* After call_finish(): whether a proxy has refused the login. */
+bool call_was_refused(const struct call *call);
+
 /* As send() and recv() on a socket that does not block. After EAGAIN, the next send must begin with
- * the same bytes at the same place. TLS holds bytes that poll() does not see. */
+ * the same bytes at the same place. TLS holds bytes that poll() does not see. They raise no
+ * SIGPIPE. */
 ssize_t call_send(struct call *call, const void *data, size_t size);
 ssize_t call_receive(struct call *call, void *ret_data, size_t size);
 

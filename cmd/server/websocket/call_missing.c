@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct call *call_begin(const char *url, bool is_invited, int wake,
+struct call *call_begin(const char *url, unsigned flags, int wake,
                         char ret_trouble[CALL_TROUBLE_SIZE])
 {
     (void)url;
-    (void)is_invited;
+    (void)flags;
     (void)wake;
     snprintf(ret_trouble, CALL_TROUBLE_SIZE,
              "this build of gossip, like the static command, has no libcurl, and so calls no URL");
@@ -27,6 +27,11 @@ bool call_is_ready(const struct call *call)
 {
     (void)call;
     abort();
+}
+
+bool call_was_refused(const struct call *call)
+{
+    return call_is_ready(call);
 }
 
 int call_finish(struct call *call, char ret_trouble[CALL_TROUBLE_SIZE])

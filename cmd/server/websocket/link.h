@@ -6,12 +6,24 @@
  * the node greets the member's UDP addresses, ever more rarely. After a welcome, UDP must also
  *      answer an exchange, because some firewalls pass only the first datagrams of a flow.
  *   3. The caller notices a dead connection by pings, and calls again.
+ *
+ * A link has three kinds of state, which change independently:
+ *
+ *   - The connection is absent, a call that connects, or a stream that awaits its upgrade or is
+ *     open. An absent one is called at call_ms, after pauses that grow with the outage.
+ *   - The trial says what we think of UDP while the member is heard there. It is UNUSED at first,
+ *     ON_TRIAL after a welcome, and then PROVEN by an answered exchange, or FAILED. Only a proven
+ *     UDP ends the connection.
+ *   - The state is what users see. It is UNNEEDED while UDP is proven, CONNECTING during the first
+ *     call, and IN_USE once the member has answered through the stream. After a failure it stays
+ *     FAILING through all further calls, until one of the two ways works.
  */
 #ifndef CMD_WEBSOCKET_LINK_H
 #define CMD_WEBSOCKET_LINK_H
 
 #include "cmd/answers/subject.h"
 #include "cmd/server/websocket/host.h"
+#include "cmd/server/websocket/proxy.h"
 #include "cmd/server/websocket/stream.h"
 
 struct link {
@@ -20,7 +32,9 @@ struct link {
     struct gossip_address address;
     struct call *call;     /* While it connects. */
     struct stream *stream; /* Afterwards. */
-    bool was_open;         /* The stream has been seen open. */
+    bool has_password;     /* The call may send it to a proxy. */
+    uint64_t opened_ms;    /* When the stream was seen open; 0: not yet. */
+    bool has_opened;       /* Some stream has been open since the start. */
     uint64_t ping_ms;      /* When the last ping was sent. */
     uint64_t call_ms;      /* No call begins before then. */
     uint64_t outage_ms;    /* Since when calls fail; 0: they do not. */
@@ -49,11 +63,12 @@ struct link {
     size_t told_count;
 };
 
-/* What a link needs to run. If host is all zero, it only stays connected. */
+/* What a link needs to run. If host is all zero, it calls for a guest, who looks for an inviter. */
 struct link_world {
     int epoll;
     int wake;
     struct splitmix *random;
+    struct logins *logins;
     struct websocket_host host;
 };
 

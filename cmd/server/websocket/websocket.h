@@ -18,14 +18,18 @@ int websocket_open(int listener, struct gossip_transport **transport,
                    struct websocket **ret_websocket);
 
 /* Calls url, which is lent and valid, after delay_ms. member is the key that is expected there, or
- * NULL. Returns false if there are too many. */
+ * NULL; then url is called until it has answered, also if it was added before with a key. Returns
+ * false if there are too many. */
 bool websocket_add_url(struct websocket *websocket, const char *url, bool is_invited,
                        const uint8_t *member, uint64_t delay_ms);
 
-/* Call this in each turn. If host is all zero, it only keeps the URLs connected. In
+/* Call this in each turn. If host is all zero, it calls the URLs for a guest. In
  * these three functions, websocket may be NULL. */
 void websocket_run(struct websocket *websocket, struct websocket_host host);
 int websocket_timeout_ms(const struct websocket *websocket);
 const struct shown_websockets *websocket_shown(const struct websocket *websocket);
+
+/* What its links know of refused passwords (proxy.h). */
+struct logins *websocket_logins(struct websocket *websocket);
 
 #endif
