@@ -56,6 +56,13 @@ int gossip_view_open(struct gossip *gossip, const char *prefix, const char *curs
  * and context in your copy then get old: read the key again before you write it. */
 void gossip_view_skip_renewals(struct gossip_view *view);
 
+/* Leaves out the values whose writer's node is down, as far as this node knows. A KEY comes when
+ * such a node dies, stops or leaves, and when it is back. Nothing is written or sent for that. Call
+ * it before the first gossip_view_next(), which then shows nothing until the node has heard all
+ * members, for at most ten periods after its start. docs/how-to/registry.md has the rules. INVALID:
+ * the view has begun, or the node has no transport. */
+int gossip_view_only_alive(struct gossip_view *view);
+
 /* Shows the next change. Returns 1, or 0 if there is none until the next gossip_run(); also while
  * the node cannot read values yet, and for up to 3 s while a new node fetches them. If you read
  * until 0 without running the node in between, the last change is CURRENT, so you never serve half

@@ -16,6 +16,7 @@ struct viewing {
     bool reconnects;
     bool wants_complete;
     bool skips_renewals;
+    bool only_alive;
     bool shows_clock;
     const char *file;
     bool is_unsorted;
@@ -109,6 +110,8 @@ static bool read_options(struct command_line *line, struct viewing *viewing)
         command_line_refuse(line, "--cursor names no file");
     else if (viewing->question.backup && (viewing->follows || viewing->file))
         command_line_refuse(line, "a backup does not change: leave out --follow and --cursor");
+    else if (viewing->question.backup && viewing->only_alive)
+        command_line_refuse(line, "a backup does not tell who is up: leave out --alive");
     else if (!viewing->follows && (program->words || viewing->reconnects))
         command_line_refuse(line, "%s needs --follow",
                             program->words ? "a command" : "--reconnect");
@@ -135,12 +138,14 @@ static enum exit_code run(struct command_line *line)
     follower.directory = line->directory;
     follower.reconnects = question->outlasts = viewing.reconnects;
     ask_add(question, "prefix", follower.prefix);
+    /* An older node names only the first argument that it does not know. */
+    ask_add_number(question, "alive", viewing.only_alive);
     ask_add_number(question, "dump", !viewing.follows);
     ask_add_number(question, "complete", viewing.wants_complete && !viewing.program.words);
     ask_add_number(question, "no_renewals", viewing.skips_renewals);
     ask_add_number(question, "unsorted", viewing.is_unsorted);
     ask_add_number(question, "clock", viewing.shows_clock);
-    question->files = !viewing.follows;
+    question->files = !viewing.follows && !viewing.only_alive;
     question->plain = !line->json;
     return viewing.program.words ? view_command_run(&follower, &viewing.program)
                                  : show(&viewing, &follower);
@@ -163,6 +168,10 @@ static const struct command_option options[] = {
      OPTION_FLAG(struct viewing, wants_complete),
      .since = 4,
      .text = "print current only when the node has its values, and wait for that"},
+    {.name = "alive",
+     OPTION_FLAG(struct viewing, only_alive),
+     .since = 10,
+     .text = "leave out the values whose writer's node is down; needs a running node"},
     {.name = "no-renewals",
      OPTION_FLAG(struct viewing, skips_renewals),
      .since = 4,
@@ -195,7 +204,7 @@ const struct command command_view = {
     .summary = "print the values under a prefix, and follow their changes",
     .usage = "[--dir D] [--follow [--reconnect]] [--cursor FILE] [--timeout TIME]\n"
              "                   [--json] [--complete] [--no-renewals] [--unsorted] [--clock]\n"
-             "                   [--backup FILE] [--pause TIME] [--tries N]\n"
+             "                   [--alive] [--backup FILE] [--pause TIME] [--tries N]\n"
              "                   [PREFIX [-- COMMAND [ARGUMENT]...]]",
     .text =
         "Prints the values under PREFIX. Apply the lines in order, and your copy is right.\n"

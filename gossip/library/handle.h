@@ -13,6 +13,7 @@
 #include "gossip/library/event_copy.h"
 #include "gossip/library/host.h"
 #include "gossip/library/notices.h"
+#include "gossip/library/reads/alive.h"
 #include "gossip/library/reads/cursor.h"
 #include "gossip/library/writes/conditions.h"
 #include "gossip/library/writes/queue.h"
@@ -93,6 +94,7 @@ struct gossip {
     struct lost_files lost_files;
     struct arrivals arrivals;
     struct ttl ttl;
+    struct alive alive;
     struct gossip_reader *readers; /* Also those of views and watches. */
     struct prefix_cache
         *prefix_cache; /* What those share: prefix_cache.c. NULL until it is needed. */

@@ -190,6 +190,7 @@ void gossip_destroy(struct gossip *gossip)
     ttl_clear(&gossip->ttl);
     for (struct gossip_reader *reader = gossip->readers; reader != NULL; reader = reader->next)
         reader->gossip = NULL;
+    free(gossip->alive.members);
     free(gossip->prefix_cache);
     cursor_clear(&gossip->cursor);
     event_copy_clear(&gossip->popped);

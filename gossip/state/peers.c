@@ -81,8 +81,9 @@ void peer_note_heard(struct peer *peer, uint64_t now_ms)
     peer->presence.suspicion = SUSPICION_NONE;
 }
 
-void peer_note_alive(struct peers *peers, struct peer *peer)
+void peer_note_alive(struct peers *peers, struct peer *peer, uint64_t now_ms)
 {
+    peer->presence.alive_ms = now_ms;
     peer->state = GOSSIP_PEER_ALIVE;
     peers->met_count = 0;
     for (uint32_t i = 0; i < peers->count; i++) {

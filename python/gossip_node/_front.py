@@ -235,8 +235,10 @@ class BaseSteps(_Closing, Generic[T]):
 
 
 class BaseView(_Closing, Mapping[str, Value]):
-    def __init__(self, node: object, port: Port, prefix: str, renewals: bool, complete: bool) -> None:
-        self._node, self._port, self._copy = node, port, Copy(encode(prefix, "prefix"), renewals, complete)
+    def __init__(self, node: object, port: Port, prefix: str, renewals: bool, complete: bool,
+                 alive: bool = False) -> None:
+        self._node, self._port = node, port
+        self._copy = Copy(encode(prefix, "prefix"), renewals, complete, alive)
         when_dropped(self, self._copy.close, port.wake)
 
     @property

@@ -148,6 +148,7 @@ CORE: Functions = {
     "vclock_to_text": (QUICK, c_int, _CLOCK, WriteName, c_void_p, _RET),
     "view_close": (QUICK, None, c_void_p),
     "view_next": (SLOW, c_int, c_void_p, POINTER(gossip_change)),
+    "view_only_alive": (QUICK, c_int, c_void_p),
     "view_open": (SLOW, c_int, c_void_p, c_char_p, c_char_p, _RET),
     "view_skip_renewals": (QUICK, None, c_void_p),
     "withdraw": (QUICK, c_bool, c_void_p, c_uint64),

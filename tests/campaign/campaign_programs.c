@@ -83,6 +83,11 @@ static const char *prefix_of(unsigned node)
     return node % 3 == 2 ? "k0" : "k";
 }
 
+static bool only_alive(const struct programs *programs, unsigned node)
+{
+    return (programs->world->options.seed + node) % 3 == 1;
+}
+
 /* NULL if the node cannot be read now. */
 static struct program *open_program(struct programs *programs, unsigned number)
 {
@@ -102,6 +107,8 @@ static struct program *open_program(struct programs *programs, unsigned number)
     if (error >= 0)
         error =
             gossip_view_open(node->gossip, prefix_of(number), program->view_cursor, &program->view);
+    if (error >= 0 && only_alive(programs, number))
+        error = gossip_view_only_alive(program->view);
     if (error < 0)
         close_program(program);
     else if (number % 4 < 2)
@@ -121,8 +128,10 @@ static uint32_t number_of(const char *key)
     return number;
 }
 
-/* Returns how many of the values expire, or an error. */
-static int add_values(struct gossip_values *values, struct counts *copy)
+/* Adds the values, or only those whose authors a view shows. Returns how many of all values expire,
+ * or an error. */
+static int add_values(struct gossip_values *values, const struct gossip_view *view,
+                      struct counts *copy)
 {
     struct gossip_value value = {.size = sizeof(value)};
     int expiring = 0;
@@ -133,7 +142,8 @@ static int add_values(struct gossip_values *values, struct counts *copy)
 
         trace_bytes(&trace, value.data, value.data_size);
         trace_number(&trace, value.hlc);
-        counts_set(copy, number_of(value.key), trace.hash);
+        if (view == NULL || host_view_shows(view, value.dot.author))
+            counts_set(copy, number_of(value.key), trace.hash);
         expiring += value.ttl_ms > 0;
     }
     return found < 0 ? found : expiring;
@@ -149,7 +159,7 @@ static int compare_copy(struct programs *programs, unsigned node)
     int result = gossip_values_open(world_gossip(programs->world, node), &query, &values);
 
     if (result >= 0)
-        result = add_values(values, &truth);
+        result = add_values(values, programs->items[node].view, &truth);
     if (result >= 0 && !counts_equal(&truth, &programs->items[node].copy))
         checker_report(programs->world->checker, INVARIANT_VALUES,
                        "the view at n%u has no more changes, and other values than the node",
@@ -171,7 +181,7 @@ static int take_change(struct programs *programs, unsigned node, const struct go
                            "the view at n%u shows a key twice in a round", node + 1);
         counts_set(&program->shown, key, 1);
         counts_set(&program->copy, key, 0);
-        return add_values(change->values, &program->copy);
+        return add_values(change->values, NULL, &program->copy);
     }
     if (change->kind == GOSSIP_CHANGE_BUSY)
         return GOSSIP_OK;
@@ -201,6 +211,14 @@ static void compare_clock(struct programs *programs, unsigned node)
     }
 }
 
+/* Whether the view may show nothing yet. */
+static bool is_held(const struct programs *programs, unsigned node)
+{
+    const struct gossip *gossip = world_gossip(programs->world, node);
+
+    return host_is_early(gossip) || (only_alive(programs, node) && !gossip->alive.is_settled);
+}
+
 void programs_view(struct programs *programs, unsigned number, uint64_t count)
 {
     struct world_node *node = &programs->world->nodes[number];
@@ -218,7 +236,7 @@ void programs_view(struct programs *programs, unsigned number, uint64_t count)
         if (error < 0)
             found = error;
     }
-    if (found == 0 && key_index_backlog(node->gossip->node) == 0 && !host_is_early(node->gossip)) {
+    if (found == 0 && key_index_backlog(node->gossip->node) == 0 && !is_held(programs, number)) {
         compare_clock(programs, number);
         found = compare_copy(programs, number);
     }
@@ -361,6 +379,32 @@ static void require_read(const struct programs *programs, unsigned number)
     }
 }
 
+/* Whether a node with this key runs and takes part. */
+static bool is_running(struct world *world, const uint8_t *key)
+{
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world_takes_part(world, i) &&
+            memcmp(gossip_identity_key(world_identity(world, i)), key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void require_living(struct programs *programs, unsigned number)
+{
+    struct gossip *gossip = world_gossip(programs->world, number);
+    struct gossip_author author;
+
+    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
+        bool is_shown = host_view_shows(programs->items[number].view, i);
+
+        if (is_shown != is_running(programs->world, author.key))
+            checker_report(programs->world->checker, INVARIANT_VALUES,
+                           "the view of living writers at n%u %s the values of %s", number + 1,
+                           is_shown ? "shows" : "hides", author.name);
+    }
+}
+
 void programs_require_all(struct programs *programs)
 {
     struct world *world = programs->world;
@@ -371,6 +415,8 @@ void programs_require_all(struct programs *programs)
         programs_view(programs, i, UINT64_MAX);
         programs_read(programs, i, UINT64_MAX);
         require_read(programs, i);
+        if (only_alive(programs, i) && programs->items[i].view != NULL)
+            require_living(programs, i);
         if (world_is_sound(world) && compare_copy(programs, i) != 0)
             checker_report(world->checker, INVARIANT_VALUES, "n%u shows a value long after its ttl",
                            i + 1);

@@ -22,7 +22,8 @@ void programs_read(struct programs *programs, unsigned node, uint64_t most);
 /* All programs stop, so that they keep no node from pruning. */
 void programs_close(struct programs *programs);
 
-/* At the end, each reader has got each event or was told of its loss, and each ttl is over. */
+/* At the end, each reader has got each event or was told of its loss, and each ttl is over. A view
+ * of living writers has exactly the values of the nodes that run. */
 void programs_require_all(struct programs *programs);
 
 #endif

@@ -233,7 +233,7 @@ GUARD(addresses_of_many_members_fit_a_datagram)
     assert_in_range(last_sent(n1, n2, MESSAGE_ADDRESSES).size, 32 * GOSSIP_ID_SIZE,
                     33 * GOSSIP_ID_SIZE);
     for (size_t i = 1; i < n1->peers.count; i++) {
-        peer_note_alive(&n1->peers, n1->peers.items[i]);
+        peer_note_alive(&n1->peers, n1->peers.items[i], n1->now_ms);
         n1->peers.items[i]->address = (struct gossip_address){.ip = {0xfd}, .port = 1};
     }
     OK(addresses_introduce(n1, 0));
@@ -297,7 +297,7 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
         if (why == TOO_OFTEN) {
             add_member(n1, 2, 0);
             n1->peers.items[1]->address.port = 2;
-            peer_note_alive(&n1->peers, n1->peers.items[1]);
+            peer_note_alive(&n1->peers, n1->peers.items[1], n1->now_ms);
         }
         for (int i = 0; i < (is_often ? 5 : why == TOO_SOON); i++) {
             pass(n1, n1->options.period_ms);

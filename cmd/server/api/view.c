@@ -233,7 +233,8 @@ static bool is_ready(struct api_stream *stream)
         view->delivery = gossip_last_delivery(gossip);
         stream->due_ms = view->told_ms + view->quiet_ms;
     }
-    return view->had_values != health_poll_values(gossip) ||
+    return host_view_has_other_writers(view->view) ||
+           view->had_values != health_poll_values(gossip) ||
            view->was_early != host_is_early(gossip) ||
            (view->is_indexing && !host_is_indexing(gossip)) ||
            view->delivery != gossip_last_delivery(gossip) ||
@@ -293,6 +294,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
                          "copy it whole from a line `current`, or start without one");
+    if (error >= 0 && api_is_set(request, "alive"))
+        error = gossip_view_only_alive(view->view);
     if (error >= 0 && api_is_set(request, "unsorted"))
         gossip_view_unsorted(view->view);
     api_answer_stream(&view->stream, error,

@@ -1,6 +1,8 @@
 /*
  * A view works in rounds. It fixes the node's clock, shows each key that an event since the last
- * round has written, and says CURRENT. Any other cause of a change is a RESET, and a new listing.
+ * round has written, and says CURRENT. A view of living writers also fixes who is up (alive.h), and
+ * if that has changed, it walks through its keys before the CURRENT. Any other cause of a change is
+ * a RESET, and a new listing.
  */
 #include "gossip/view.h"
 
@@ -29,6 +31,7 @@ enum phase {
     PHASE_CURRENT,
     PHASE_LISTING,
     PHASE_CHANGES,
+    PHASE_WRITERS, /* After the changes: the keys whose writers have come or gone. */
 };
 
 struct gossip_view {
@@ -45,6 +48,10 @@ struct gossip_view {
     /* With skips_renewals, the values as of the last round; else NULL. */
     struct gossip_values *before;
     uint64_t start; /* The delivery number that before stands for. */
+    bool only_alive;
+    bool is_held;           /* It waits until the node can tell who is up. */
+    struct writers writers; /* As of this round, */
+    struct writers earlier; /* and of the last CURRENT. */
     struct writer data;
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     char cursor[CURSOR_SIZE];
@@ -56,7 +63,11 @@ void gossip_view_close(struct gossip_view *view)
         return;
     gossip_values_close(view->values);
     gossip_values_close(view->before);
+    if (view->only_alive && view->reader->gossip != NULL)
+        alive_close(view->reader->gossip);
     gossip_reader_close(view->reader);
+    writers_clear(&view->writers);
+    writers_clear(&view->earlier);
     free(view->data.data);
     free(view);
 }
@@ -69,7 +80,7 @@ static void write_cursor(struct gossip_view *view, uint64_t delivery)
     const struct gossip_node *node = view->reader->gossip->node;
     uint8_t bytes[8 + GOSSIP_HASH_SIZE];
     uint8_t numbers[16];
-    uint64_t sum = 0;
+    uint64_t sum = view->only_alive ? 1 + view->writers.digest : 0;
 
     for (size_t i = 0; i < cursor->count && i < node->authors.count; i++) {
         const struct token_entry *passed = &cursor->passed[i];
@@ -122,6 +133,7 @@ static int resume(struct gossip_view *view, const char *cursor)
     write_cursor(view, delivery);
     if (strcmp(view->cursor, cursor) == 0)
         view->phase = PHASE_RESUMED;
+    memmove(view->cursor, cursor, CURSOR_SIZE); /* For release(). */
     return GOSSIP_OK;
 }
 
@@ -173,9 +185,69 @@ void gossip_view_skip_renewals(struct gossip_view *view)
     view->skips_renewals = true;
 }
 
+int gossip_view_only_alive(struct gossip_view *view)
+{
+    struct gossip *gossip = view->reader->gossip;
+
+    if (gossip->options.transport == NULL || view->values != NULL)
+        return GOSSIP_ERR_INVALID;
+    if (!view->only_alive)
+        alive_open(gossip);
+    view->only_alive = view->is_held = true;
+    return GOSSIP_OK;
+}
+
+bool host_view_has_other_writers(const struct gossip_view *view)
+{
+    const struct alive *alive = &view->reader->gossip->alive;
+
+    return view->only_alive && alive->is_settled &&
+           (view->is_held || alive->digest != view->writers.digest);
+}
+
 /* ---- Rounds. The steps return 1 with a change, GO_ON, 0 or an error. ---- */
 
 enum { GO_ON = 2 };
+
+/* Begins a view of living writers, once the node can tell who is up. The program's cursor fits only
+ * if the same members are. */
+static int release(struct gossip_view *view)
+{
+    struct gossip *gossip = view->reader->gossip;
+    char cursor[CURSOR_SIZE];
+    int error = check_readable(gossip);
+
+    if (error >= 0)
+        error = alive_review(gossip);
+    if (error < 0 || !gossip->alive.is_settled)
+        return error;
+    memcpy(cursor, view->cursor, CURSOR_SIZE);
+    view->phase = PHASE_LOST;
+    error = alive_list(gossip, &view->writers);
+    if (error >= 0 && cursor[0] != '\0')
+        error = resume(view, cursor);
+    view->is_held = error < 0;
+    return error < 0 ? error : GO_ON;
+}
+
+/* It is the last step of open_round(), so that a failed round leaves the writers as they were. */
+static int fix_writers(struct gossip_view *view)
+{
+    struct writers now = {0};
+    int error = alive_review(view->reader->gossip);
+
+    if (error >= 0)
+        error = alive_list(view->reader->gossip, &now);
+    if (error < 0)
+        return error;
+    writers_clear(&view->earlier);
+    view->earlier = view->writers;
+    view->writers = now;
+    values_only_of(view->values, &view->writers);
+    if (view->before != NULL)
+        values_only_of(view->before, &view->earlier);
+    return GOSSIP_OK;
+}
 
 static int open_round(struct gossip_view *view)
 {
@@ -191,10 +263,10 @@ static int open_round(struct gossip_view *view)
     view->end = gossip->node->delivery;
     view->is_complete = health_poll_values(gossip);
     error = gossip_values_open(gossip, &query, &view->values);
-    if (error < 0 || !view->skips_renewals || view->phase == PHASE_LOST)
-        return error;
-    error = gossip_values_open(gossip, &query, &view->before);
-    return error < 0 ? error : values_set_back(view->before, view->reader);
+    if (error >= 0 && view->skips_renewals && view->phase != PHASE_LOST &&
+        (error = gossip_values_open(gossip, &query, &view->before)) >= 0)
+        error = values_set_back(view->before, view->reader);
+    return error >= 0 && view->only_alive ? fix_writers(view) : error;
 }
 
 /* Kept values are stored by key, so a store that has mostly those gains nothing. */
@@ -237,13 +309,20 @@ static int check_copy(struct gossip_view *view)
                                                                                  : error;
 }
 
+static bool is_current(struct gossip_view *view)
+{
+    struct gossip *gossip = view->reader->gossip;
+
+    if (view->phase != PHASE_CURRENT || view->end != gossip->node->delivery)
+        return false;
+    return view->is_complete == health_poll_values(gossip) && !host_view_has_other_writers(view);
+}
+
 static int begin_changes(struct gossip_view *view)
 {
     int error = check_copy(view);
 
-    if (error < 0 ||
-        (view->phase == PHASE_CURRENT && view->end == view->reader->gossip->node->delivery &&
-         view->is_complete == health_poll_values(view->reader->gossip)))
+    if (error < 0 || is_current(view))
         return error;
     error = open_round(view);
     view->phase = error < 0 ? PHASE_RESUMED : PHASE_CHANGES;
@@ -344,6 +423,11 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
     if (found < 0 || found == SKIPPED_SOME)
         return found < 0 ? found : 1; /* The change is BUSY. */
     found = reader->after < view->end ? reader_step(reader, &event) : 0;
+    if (found == 0 && view->earlier.digest != view->writers.digest) {
+        values_restart(view->values);
+        view->phase = PHASE_WRITERS;
+        return GO_ON;
+    }
     if (found == 0)
         return end_round(view, change);
     /* The last events of the round were cut and pruned, so the reader has stepped past its end.
@@ -355,8 +439,17 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
     return found < 0 ? found : GO_ON;
 }
 
+static int find_flipped(struct gossip_view *view, struct gossip_change *change)
+{
+    int found = values_go_on_flipped(view->values, &view->earlier, view->start, &view->has_key);
+
+    return found == 0 ? end_round(view, change) : found < 0 ? found : GO_ON;
+}
+
 static int step(struct gossip_view *view, struct gossip_change *change)
 {
+    if (view->is_held)
+        return release(view);
     switch (view->phase) {
     case PHASE_LOST:
         return begin_listing(view, change);
@@ -364,6 +457,8 @@ static int step(struct gossip_view *view, struct gossip_change *change)
         return view->has_key ? show_key(view, change) : find_listed(view, change);
     case PHASE_CHANGES:
         return view->has_key ? show_key(view, change) : find_changed(view, change);
+    case PHASE_WRITERS:
+        return view->has_key ? show_key(view, change) : find_flipped(view, change);
     case PHASE_RESUMED:
     case PHASE_CURRENT:
         break;
@@ -414,6 +509,13 @@ int host_view_clock(const struct gossip_view *view, struct gossip_vclock *ret_cl
     return error;
 }
 
+bool host_view_shows(const struct gossip_view *view, uint32_t author)
+{
+    return !view->only_alive ||
+           writers_have(&view->writers,
+                        view->reader->gossip->node->authors.items[author]->stored.key);
+}
+
 bool host_view_skip(struct gossip_view *view)
 {
     uint64_t last = view->reader->gossip->node->delivery;
@@ -430,13 +532,16 @@ bool host_view_spot(const struct gossip_view *view, struct view_spot *ret_spot)
         view->reader->after,
         view->end,
         {view->revision, view->reader->floor, view->before == NULL ? UINT64_MAX : view->start}};
-    return view->phase == PHASE_CHANGES;
+    return view->phase == PHASE_CHANGES && !view->only_alive;
 }
 
 int host_view_peek(struct gossip_view *view, struct view_spot *ret_spot)
 {
-    int result = view->phase == PHASE_CURRENT ? begin_changes(view) : GOSSIP_OK;
+    int result;
 
+    if (view->only_alive)
+        return SKIPPED_ALL; /* It shows other lines than the rest. */
+    result = view->phase == PHASE_CURRENT ? begin_changes(view) : GOSSIP_OK;
     /* gossip_view_next() meets these two again, and handles them. */
     if (result < 0 && result != GOSSIP_ERR_PRUNED && result != GOSSIP_ERR_INDEXING)
         return result;
