@@ -25,6 +25,10 @@ void report_rounds_note_loss(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.current_count; i++) {
         const struct peer *member = node->peers.items[node->peers.current[i]];
 
+        /* Another neighbour may still hear a member of which only the lost one has told. */
+        if (member->state != GOSSIP_PEER_ALIVE && member->reported.fresh_ms > node->now_ms &&
+            node->peers.items[member->reported.informant]->state != GOSSIP_PEER_ALIVE)
+            reports_soon(node);
         if (member->state != GOSSIP_PEER_ALIVE && holdings_takes_part(member) &&
             !report_rounds_include(node, member)) {
             reports_soon_of_all(node);

@@ -9,12 +9,14 @@
 #include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/send/flow.h"
+#include "gossip/sync/send/neighbours.h"
 #include "gossip/sync/send/uplink.h"
 
 enum {
     /* When a node dies, the node that watches it notices after about this time, and all others some
      * seconds later. options.probe_ms can shorten it. */
     WATCH_MS = 20000,
+    GATEWAY_PROBE_MS = 15000, /* Half of the time after which many NATs forget a flow. */
     /* A first exchange waits at most so long for a crowd to meet. */
     CROWD_PERIODS = 10,
 };
@@ -53,6 +55,13 @@ static void find_watched(struct gossip_node *node)
     node->turns.watched = watched;
 }
 
+/* Probes keep a NAT open. Otherwise the gateway could not vouch for us when a peer misses us. */
+static bool is_probed_gateway(const struct gossip_node *node, const struct peer *peer)
+{
+    return node->options.probe_ms != 0 && peer == presence_gateway(node) &&
+           peer->near_ms >= RTT_LAN_MS;
+}
+
 /* When the next exchange with an alive peer is due for one of these reasons: to check that the peer
  * is there, to make up for one that was put off, to keep the way through a firewall open, or to
  * tell it of new events that it may not hear of from any other node. */
@@ -73,6 +82,13 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
     if (peer->number == node->turns.watched)
         due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
                              most(pause, uplink_least_pause(peer)));
+    /* A leaf of a star has no other watcher. It probes us itself, so this seldom costs anything. */
+    else if (node->options.probe_ms != 0 && neighbours_is_remote(node, peer))
+        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
+                             most(pause + pause / 4, uplink_least_pause(peer)));
+    if (is_probed_gateway(node, peer))
+        due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
+                             most(most(pause, GATEWAY_PROBE_MS), uplink_least_pause(peer)));
     if (peer->put_off_ms > peer->asked_ms)
         due = least(due, least(node->greeter.crowded_ms + node->options.period_ms,
                                peer->put_off_ms + node_periods(node, CROWD_PERIODS)));
