@@ -10,6 +10,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/base/random.h"
+#include "gossip/format/datagram.h"
 #include "transport/virtual_flights.h"
 
 enum { BATCH_MAX = 64, CHANCES = 1000000 };
@@ -17,13 +18,22 @@ enum { BATCH_MAX = 64, CHANCES = 1000000 };
 /* The sender of each outgoing datagram, and the receiver of each incoming one. */
 static const struct gossip_address nobody;
 
+/* A node that gets no answer tries a spare port (spares.h). A fault that names a port follows it
+ * there. The boot id tells it from other nodes at that IP address. */
+struct target {
+    uint64_t boot_id;    /* Of the node that was last heard at the named port; 0: none was. */
+    uint16_t spare_port; /* Another port at which that node was last heard; 0: none. */
+};
+
 struct faults_transport {
     struct gossip_transport base;
     struct gossip_transport *inner;
     struct gossip_time *time;
     struct random_source random;
     struct fault faults[FAULTS_MAX];
+    struct target targets[FAULTS_MAX]; /* One for each fault. */
     size_t count;
+    struct wire_arena arena;
     struct sky sky;       /* Delayed datagrams, of both directions. */
     struct flights shown; /* Shown to the caller; lent until the next receive. */
     struct faults_stats stats;
@@ -47,10 +57,42 @@ static uint64_t now_ms(const struct faults_transport *faults)
     return faults->time->ops->monotonic_ms(faults->time);
 }
 
-static bool is_peer(const struct fault *fault, const struct gossip_address *address)
+static bool has_ip(const struct fault *fault, const struct gossip_address *address)
 {
-    return fault->is_any_peer || (memcmp(fault->peer.ip, address->ip, sizeof(address->ip)) == 0 &&
-                                  (fault->peer.port == 0 || fault->peer.port == address->port));
+    return memcmp(fault->peer.ip, address->ip, sizeof(address->ip)) == 0;
+}
+
+static bool is_peer(const struct fault *fault, const struct target *target,
+                    const struct gossip_address *address)
+{
+    return fault->is_any_peer ||
+           (has_ip(fault, address) && (fault->peer.port == 0 || fault->peer.port == address->port ||
+                                       target->spare_port == address->port));
+}
+
+/* Learns from an incoming datagram which ports the targets of the faults use. */
+static void follow_targets(struct faults_transport *faults, const struct gossip_datagram *datagram)
+{
+    uint16_t port = datagram->address.port;
+    uint64_t boot_id = 0;
+
+    for (size_t i = 0; i < faults->count; i++) {
+        const struct fault *fault = &faults->faults[i];
+        struct target *target = &faults->targets[i];
+
+        if (fault->is_any_peer || fault->peer.port == 0 || !has_ip(fault, &datagram->address))
+            continue;
+        if (boot_id == 0)
+            boot_id = datagram_boot_id(datagram->data, datagram->size, &faults->arena);
+        if (boot_id == 0)
+            return;
+        if (port == fault->peer.port)
+            target->boot_id = boot_id;
+        else if (boot_id == target->boot_id)
+            target->spare_port = port;
+        else if (port == target->spare_port)
+            target->spare_port = 0;
+    }
 }
 
 /* Returns the first fault that applies to a datagram, or NULL. */
@@ -60,7 +102,7 @@ static const struct fault *find(const struct faults_transport *faults,
     for (size_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->faults[i];
 
-        if ((is_out ? fault->is_out : fault->is_in) && is_peer(fault, peer))
+        if ((is_out ? fault->is_out : fault->is_in) && is_peer(fault, &faults->targets[i], peer))
             return fault;
     }
     return NULL;
@@ -200,6 +242,7 @@ static int faults_receive(struct gossip_transport *transport, struct gossip_data
         for (int i = 0; i < count; i++) {
             struct gossip_datagram datagram = ret_datagrams[before + (size_t)i];
 
+            follow_targets(faults, &datagram);
             if (passes(faults, &datagram, false))
                 ret_datagrams[shown++] = datagram;
         }
@@ -320,8 +363,14 @@ int faults_open(struct gossip_transport *inner, struct gossip_time *time,
 void faults_set(struct gossip_transport *transport, const struct fault *given, size_t count)
 {
     struct faults_transport *faults = faults_of(transport);
+    struct target targets[FAULTS_MAX] = {0};
 
     assert(count <= FAULTS_MAX);
+    for (size_t i = 0; i < count; i++)
+        for (size_t old = 0; old < faults->count; old++)
+            if (address_equal(&given[i].peer, &faults->faults[old].peer))
+                targets[i] = faults->targets[old];
+    memcpy(faults->targets, targets, sizeof(targets));
     if (count > 0)
         memcpy(faults->faults, given, count * sizeof(*given));
     faults->count = count;

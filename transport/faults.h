@@ -20,10 +20,12 @@ enum {
  * Chances are in millionths. */
 struct fault {
     bool is_any_peer;
-    struct gossip_address peer; /* Unless is_any_peer. Port 0 means all ports of the IP address. */
-    bool is_in;                 /* Applies to datagrams from the peer. */
-    bool is_out;                /* Applies to datagrams to the peer. */
-    bool is_cut;                /* Nothing passes. Delayed datagrams are lost too. */
+    /* Unless is_any_peer. Port 0 means all ports of the IP address. Another port means the node
+     * that is heard there, also at its spare ports. */
+    struct gossip_address peer;
+    bool is_in;  /* Applies to datagrams from the peer. */
+    bool is_out; /* Applies to datagrams to the peer. */
+    bool is_cut; /* Nothing passes. Delayed datagrams are lost too. */
     uint32_t loss_ppm;
     uint32_t duplicate_ppm; /* A second copy comes, with its own delay. */
     uint32_t latency_ms;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/format/datagram.h"
 #include "gossip/gossip.h"
 #include "transport/address.h"
 
@@ -18,6 +19,8 @@ enum { QUEUE_MAX = 8192, MANY = 5000, SEED = 7 };
 struct packet {
     struct gossip_address peer;
     uint8_t number;
+    uint8_t
+        boot_id; /* Not 0: it arrives as a box with this boot id, and number is its last byte. */
 };
 
 /* What is to be received, and what was sent. */
@@ -28,7 +31,7 @@ struct script {
     size_t in_count;
     struct packet out[QUEUE_MAX];
     size_t out_count;
-    uint8_t lent; /* Changes with each receive. */
+    uint8_t lent[GOSSIP_DATAGRAM_MAX]; /* Changes with each receive. */
     bool is_broken;
     bool is_closed;
 };
@@ -57,15 +60,21 @@ static int script_receive(struct gossip_transport *transport, struct gossip_data
 {
     struct script *script = (struct script *)transport;
     const struct packet *packet = &script->in[script->in_first];
+    static const uint8_t zeros[32];
+    size_t size = 1;
 
     if (script->is_broken)
         return GOSSIP_ERR_IO;
     assert_true(capacity > 0);
     if (script->in_first == script->in_count)
         return 0;
-    script->lent = packet->number;
+    if (packet->boot_id != 0)
+        size = box_write(gossip_crypto_sodium(), zeros,
+                         &(struct box_header){zeros, zeros, packet->boot_id, 1}, zeros, zeros, 1,
+                         script->lent);
+    script->lent[size - 1] = packet->number;
     script->in_first++;
-    ret_datagrams[0] = (struct gossip_datagram){packet->peer, &script->lent, 1};
+    ret_datagrams[0] = (struct gossip_datagram){packet->peer, script->lent, size};
     return 1;
 }
 
@@ -78,7 +87,7 @@ static void script_send(struct gossip_transport *transport, const struct gossip_
         assert_int_equal(datagrams[i].size, 1);
         assert_true(script->out_count < QUEUE_MAX);
         script->out[script->out_count++] =
-            (struct packet){datagrams[i].address, datagrams[i].data[0]};
+            (struct packet){datagrams[i].address, datagrams[i].data[0], 0};
     }
 }
 
@@ -145,10 +154,16 @@ static struct gossip_address peer(const char *text)
     return address;
 }
 
-static void arrives(struct world *world, const char *from, unsigned number)
+static void box_arrives(struct world *world, const char *from, unsigned number, uint8_t boot_id)
 {
     assert_true(world->script.in_count < QUEUE_MAX);
-    world->script.in[world->script.in_count++] = (struct packet){peer(from), (uint8_t)number};
+    world->script.in[world->script.in_count++] =
+        (struct packet){peer(from), (uint8_t)number, boot_id};
+}
+
+static void arrives(struct world *world, const char *from, unsigned number)
+{
+    box_arrives(world, from, number, 0);
 }
 
 static void sends(struct world *world, const char *to, unsigned number)
@@ -169,9 +184,9 @@ static size_t receive(struct world *world, uint8_t *ret_numbers)
     while ((count = world->faults->ops->receive(world->faults, datagrams, 3)) > 0) {
         assert_in_range(count, 1, 3);
         for (int i = 0; i < count; i++) {
-            assert_int_equal(datagrams[i].size, 1);
+            assert_true(datagrams[i].size == 1 || datagrams[i].size > GOSSIP_BOX_HEADER_SIZE);
             assert_true(total < QUEUE_MAX);
-            ret_numbers[total++] = datagrams[i].data[0];
+            ret_numbers[total++] = datagrams[i].data[datagrams[i].size - 1];
         }
     }
     assert_int_equal(count, 0);
@@ -264,6 +279,36 @@ static void test_cut(void **state)
     assert_received(world, "6");
     sends(world, "127.0.0.1:7003", 7);
     assert_sent(world, "17");
+    destroy_world(world);
+}
+
+static void test_cut_follows_its_node_and_no_other(void **state)
+{
+    enum { NAMED = 1, NEIGHBOUR, RESTARTED };
+    struct world *world = make_world();
+    struct fault fault = {
+        .peer = peer("10.0.0.1:7001"), .is_in = true, .is_out = true, .is_cut = true};
+
+    (void)state;
+    faults_set(world->faults, &fault, 1);
+    box_arrives(world, "10.0.0.1:7001", 1, NAMED);
+    box_arrives(world, "10.0.0.1:40001", 2, NAMED);
+    box_arrives(world, "10.0.0.1:40002", 3, NEIGHBOUR);
+    box_arrives(world, "10.0.0.1:7002", 4, NEIGHBOUR);
+    assert_received(world, "34");
+    faults_set(world->faults, &fault, 1);
+    sends(world, "10.0.0.1:40001", 1);
+    sends(world, "10.0.0.1:40002", 2);
+    sends(world, "10.0.0.2:40001", 3);
+    assert_sent(world, "23");
+
+    box_arrives(world, "10.0.0.1:40001", 5, NEIGHBOUR);
+    box_arrives(world, "10.0.0.1:7001", 6, RESTARTED);
+    box_arrives(world, "10.0.0.1:1025", 7, RESTARTED);
+    assert_received(world, "5");
+    sends(world, "10.0.0.1:40001", 4);
+    sends(world, "10.0.0.1:1025", 5);
+    assert_sent(world, "234");
     destroy_world(world);
 }
 
@@ -445,6 +490,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_nothing),
         cmocka_unit_test(test_cut),
+        cmocka_unit_test(test_cut_follows_its_node_and_no_other),
         cmocka_unit_test(test_delay),
         cmocka_unit_test(test_descriptor),
         cmocka_unit_test(test_cut_takes_what_flies),
