@@ -12,12 +12,28 @@
 #include "store/base/lock.h"
 #include "store/sqlite/sqlite.h"
 
+struct writes {
+    const struct gossip_identity *own;
+    bool has_any; /* The backup has an event of this node. */
+};
+
+static int note_writes(void *context, const struct gossip_record *record)
+{
+    struct writes *writes = context;
+
+    if (record->kind == GOSSIP_RECORD_AUTHOR && record->as.author.have > 0 &&
+        identity_had_key(writes->own, record->as.author.key))
+        writes->has_any = true;
+    return GOSSIP_OK;
+}
+
 static enum exit_code check(const struct command_line *line, const struct gossip_identity *own,
-                            const char *backup, struct files *files)
+                            const char *backup, struct files *files, bool *ret_has_written)
 {
     /* A plain copy of a store lacks this mark, which makes the node open a new epoch. */
     static const struct gossip_record mark = {.kind = GOSSIP_RECORD_META,
                                               .as.meta = {.name = "backup", .number = 1}};
+    struct writes writes = {.own = own};
     enum exit_code code;
     int error;
 
@@ -31,7 +47,10 @@ static enum exit_code check(const struct command_line *line, const struct gossip
     code = verify_quietly(files, backup, line->json);
     if (code != EXIT_OK)
         return code;
-    error = files->store->ops->save(files->store, &mark, 1);
+    error = files->store->ops->load(files->store, note_writes, &writes);
+    *ret_has_written = writes.has_any;
+    if (error == GOSSIP_OK)
+        error = files->store->ops->save(files->store, &mark, 1);
     if (error == GOSSIP_OK)
         error = sqlite_store_empty_log(files->store);
     if (error < 0)
@@ -40,8 +59,9 @@ static enum exit_code check(const struct command_line *line, const struct gossip
     return exit_for(error);
 }
 
-/* stamp is NULL if there was no store. */
-static enum exit_code tell(const struct command_line *line, const char *stamp)
+/* stamp is NULL if there was no store. A node that has no event of its own takes its new epoch for
+ * its first, until a peer shows it another: see first_epoch.h. */
+static enum exit_code tell(const struct command_line *line, const char *stamp, bool has_written)
 {
     struct text text = {0};
 
@@ -49,6 +69,8 @@ static enum exit_code tell(const struct command_line *line, const char *stamp)
         json_open(&text, NULL);
         json_put_string(&text, "restored", line->directory);
         json_put_string(&text, "kept", stamp);
+        if (!has_written)
+            json_put_flag(&text, "names_may_repeat", true);
         json_close_line(&text);
         return output_print(&text);
     }
@@ -62,6 +84,11 @@ static enum exit_code tell(const struct command_line *line, const char *stamp)
     text_add(
         &text,
         "start the node: it fetches later events from its peers, and goes on in a new epoch\n");
+    if (!has_written)
+        text_add(&text,
+                 "the backup is from before the node's first write: if the node writes before a "
+                 "peer answers,\nits events can get the short names of earlier ones; so "
+                 "run `gossip wait caught-up` before you write\n");
     return output_print(&text);
 }
 
@@ -73,6 +100,7 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     struct files files = {0};
     bool is_pending = false;
     bool had_store = false;
+    bool has_written = false;
     enum exit_code code = aside_is_pending(directory, &is_pending);
 
     if (code == EXIT_OK && is_pending)
@@ -87,7 +115,7 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     if (code == EXIT_OK)
         code = files_open_copy(directory, ASIDE_BUILDING, backup, &files);
     if (code == EXIT_OK)
-        code = check(line, own, input_name(backup), &files);
+        code = check(line, own, input_name(backup), &files, &has_written);
     files_close(&files);
     gossip_identity_destroy(own);
     if (code == EXIT_OK)
@@ -96,7 +124,7 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     if (code == EXIT_OK && (code = aside_switch(directory, stamp)) != EXIT_OK)
         return code;
     aside_clean(directory);
-    return code == EXIT_OK ? tell(line, had_store ? stamp : NULL) : code;
+    return code == EXIT_OK ? tell(line, had_store ? stamp : NULL, has_written) : code;
 }
 
 static enum exit_code run(struct command_line *line)
@@ -140,7 +168,8 @@ const struct command command_restore = {
         "store.\n"
         "It needs room for FILE beside the old files, which are kept with a date in their names.\n"
         "At its next start the node fetches later events from other nodes, its own too, and goes\n"
-        "on in a new epoch.\n",
+        "on in a new epoch. If FILE is from before the node's first write, restore advises you to\n"
+        "wait for a peer before you write, and its JSON has names_may_repeat.\n",
     .json = "{\"restored\":\"n1\",\"kept\":\"20260102T030405Z\"}",
     .examples = "  gossip stop --dir n1; gossip restore --dir n1 n1-monday.db\n",
     .run = run,

@@ -310,6 +310,15 @@ class RealNodeTest(CommandFixture):
         self.check(self.call("restore", self.path("copy")), OK)
         self.assertTrue(newer in self.tree(self.directory).values())
 
+    def test_restore_warns_of_a_backup_from_before_the_first_write(self):
+        self.check(self.call("backup", self.path("early")), OK)
+        self.check(self.call("publish", "first"), OK)
+        self.check(self.call("backup", self.path("late")), OK)
+        self.node.end()
+        for backup, warns in ("early", True), ("late", False):
+            self.assertEqual(b"`gossip wait caught-up`" in self.call("restore", self.path(backup)).out, warns)
+            self.assertEqual(json.loads(self.call("restore", "--json", self.path(backup)).out).get("names_may_repeat", False), warns)
+
     def test_backup_of_another_member_is_not_restored(self):
         other = self.init("n2", cluster=os.path.join(self.directory, "cluster.key"))
         self.check(self.call("backup", self.path("copy")), OK)
