@@ -96,8 +96,8 @@ struct gossip_publication {
     /* An enum gossip_condition. If it does not hold, nothing is written, and the result is STALE.
      * It goes with neither seen nor fails_over. A repeated once succeeds whatever the condition. */
     uint64_t condition;
-    /* Unless 0, the condition is never judged while the node lacks its values, even if it is cut
-     * off. It needs a condition. */
+    /* Unless 0, the condition is never judged while the node lacks its values. A restarted
+     * node that hears no peer counts as having them after alone_after_ms. It needs a condition. */
     uint64_t complete;
     /* Any number for the thread or request that asks. While a condition waits for the node's
      * values, the publications of other clients pass it, unless they have its key. So do their

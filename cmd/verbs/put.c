@@ -171,7 +171,8 @@ static enum exit_code run_delete(struct command_line *line)
     {.name = "if-match", OPTION_TEXT(struct writing, if_match), .value = "C", .since = 5, \
      .text = "write only if the key still has the context C at this node, else exit with 5"}, \
     {.name = "complete", OPTION_FLAG(struct writing, question.wants_complete), .since = 6, \
-     .text = "never judge the condition while the node lacks its values, even if it is cut off"}, \
+     .text = "never judge the condition while the node lacks its values; a restarted node that " \
+             "hears nobody counts as having them after --alone-after, so `gossip wait caught-up` first"}, \
     {.name = "context", OPTION_TEXT(struct writing, context), .value = "C", \
      .text = "replace only the values that `gossip get` showed with this context; @FILE reads it " \
              "from a file"}, \

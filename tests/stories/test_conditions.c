@@ -329,8 +329,10 @@ static enum outcome outcome_of(struct story *story, enum age age, bool has_peer,
     uint64_t took_ms;
     int error;
 
-    if (age == IS_RESTARTED)
+    if (age == IS_RESTARTED) {
+        world_run(world, STORY_MINUTE_MS); /* NEW has its values long before that. */
         world_stop(world, NEW);
+    }
     fill(world, 1);
     world_run(world, STORY_MINUTE_MS);
     if (!has_peer)
@@ -368,7 +370,7 @@ static void outcomes_are_those_of_the_manual(struct story *story)
         {IS_NEW, true, {WITH_VALUES, WITH_VALUES, WITH_VALUES, WITH_VALUES}},
         {IS_RESTARTED, true, {WITH_VALUES, WITH_VALUES, WITH_VALUES, WITH_VALUES}},
         {IS_NEW, false, {ALONE, ALONE, GIVES_UP, TIMES_OUT}},
-        {IS_RESTARTED, false, {ALONE, ALONE, GIVES_UP, TIMES_OUT}},
+        {IS_RESTARTED, false, {ALONE, ALONE, ALONE, TIMES_OUT}},
     };
 
     for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
@@ -380,6 +382,7 @@ static void outcomes_are_those_of_the_manual(struct story *story)
                 fail_msg("row %zu, column %u has the outcome %d", row, column, (int)outcome);
         }
     }
+    assert_int_equal(outcome_of(story, IS_RESTARTED, false, true, 2 * ALONE_MS), ALONE);
 }
 LONG_STORY(outcomes_are_those_of_the_manual, 2)
 
