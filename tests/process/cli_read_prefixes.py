@@ -111,6 +111,13 @@ class PrefixesTest(SidecarFixture):
         self.assertEqual(self.ask(LIMITED, "POST", "/v1/values/get", "price/pen\nwage/ann\n")[0], 403)
         self.assertEqual(self.ask(LIMITED, "PUT", "/v1/value?key=price/pen", "0")[0], 403)
 
+    def test_a_refusal_advises_what_can_be_done(self):
+        self.write_tokens(f"{LIMITED} read cart/ price/ write cart/\n")
+        self.up()
+        self.assertRegex(self.call("get", "wage/ann").err, "name a key or a prefix under cart/ or price/$")
+        for words in ("status", "--exit-code"), ("peers",):
+            self.assertRegex(self.call(*words).err, "so use a token that reads all$")
+
     def test_a_stream_ends_when_its_token_is_narrowed(self):
         self.up()
         stream = self.begin(READER, "GET", "/v1/watch")
