@@ -253,6 +253,20 @@ test('the heading speaks of the last heal', async ({open}) => {
   }
 });
 
+test('a delete is labelled as one', async ({open}) => {
+  const page = await open(pageOf(play('delete.lab', 'nodes 2\nput n1 "cart" ""\nat 5s delete n2 "cart"\nat 10s expect causal\n')));
+  await page.evaluate(() => {
+    const pens = CanvasRenderingContext2D.prototype, {fillText} = pens;
+    window.texts = new Set();
+    pens.fillText = function (text, ...place) {
+      texts.add(text);
+      fillText.call(this, text, ...place);
+    };
+  });
+  await page.setViewportSize({width: 1400, height: 800});
+  await page.waitForFunction(() => texts.has('cart') && texts.has('delete cart'));
+});
+
 test('keys, exchanges, a silent peer and a forgotten clock', async ({open}) => {
   const folder = play('loop.lab', `nodes 2
 push off

@@ -64,7 +64,8 @@ function drawLabels(pen, view, lanes, colourOf) {
     pen.font(11.5, 600);
     pen.text(name, left, y, colourOf(events[0]));
     pen.font(11.5);
-    const {key, text} = events[0], caption = [key, text].filter(Boolean).join(' = ');
+    const {key, text, isDelete} = events[0];
+    const caption = isDelete ? `delete ${key}` : [key, text].filter(Boolean).join(' = ');
     if (events.length === 1) pen.text(pen.fit(shorten(caption, 60), room - 6), left + width + 6, y, 'soft');
   }
 }

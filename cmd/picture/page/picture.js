@@ -5,6 +5,7 @@ class PictureEvent {
   constructor({author, seq, time, clock, text = '', note = '', node = author.node}) {
     Object.assign(this, {author, seq, time, clock, text, note, node});
     this.key = '';           // Of a put or a delete.
+    this.isDelete = false;
     this.index = 0;
     this.twins = [this];     // All events of this name: several after a fork.
     this.arrivals = [];      // The first delivery to each node, by its index.

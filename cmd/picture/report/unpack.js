@@ -151,7 +151,8 @@ class PackedRun {
     const kind = PAYLOADS[this.#number()], size = this.#number(), bytes = this.#bytes();
     if (kind === 'text') event.text = this.#text(bytes);
     if (kind === 'bytes') event.text = '0x' + Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('');
-    if (kind === 'delete') event.note = `It deletes ${key ? 'this' : 'a'} key.`;
+    event.isDelete = kind === 'delete';
+    if (event.isDelete) event.note = `It deletes ${key ? 'this' : 'a'} key.`;
     if (kind === 'internal') event.note = 'The node wrote it to open an epoch, or to leave.';
     if (bytes.length === size || !event.text) return;
     event.text = cutShort(event.text);
