@@ -472,10 +472,12 @@ static void put_bash(void)
         "    for ((i = 1; i < ${#typed[@]} - 1; i++)); do\n"
         "        case ${typed[i]} in\n"
         "        --dir) directory=${typed[i + 1]} ;;\n"
+        "        --dir=*) directory=${typed[i]#*=} ;;\n"
         "        -*) ;;\n"
         "        *) [[ -z $verb ]] && verb=${typed[i]} ;;\n"
         "        esac\n"
         "    done\n"
+        "    [[ $directory == '~/'* ]] && directory=$HOME${directory#?}\n"
         "    COMPREPLY=()\n"
         "    if [[ -z $verb ]]; then\n"
         "        mapfile -t COMPREPLY < <(compgen -W \"$_gossip_verbs --help --version\" -- "
@@ -578,12 +580,13 @@ static void put_zsh(void)
     }
     fputs("    )\n    _describe verb verbs\n}\n\n"
           "_gossip_nodes() { _files -/ }\n\n"
-          "_gossip_clock() { gossip clock --dir \"${opt_args[--dir]:-" SHELL_DIRECTORY
-          "}\" 2>/dev/null | "
-          "sed 's/{//;s/}.*//' }\n\n"
+          "_gossip_ask() {\n"
+          "    local directory=${(Q)opt_args[--dir]}\n"
+          "    [[ $directory == '~/'* ]] && directory=$HOME${directory#?}\n"
+          "    gossip $1 --dir \"${directory:-" SHELL_DIRECTORY "}\" \"${@:2}\"\n}\n\n"
+          "_gossip_clock() { _gossip_ask clock 2>/dev/null | sed 's/{//;s/}.*//' }\n\n"
           "_gossip_dots() { local -a dots=(${=\"$(_gossip_clock)\"}); compadd -a dots }\n\n"
-          "_gossip_keys() { compadd -- $(gossip keys --dir \"${opt_args[--dir]:-" SHELL_DIRECTORY
-          "}\" "
+          "_gossip_keys() { compadd -- $(_gossip_ask keys "
           "--limit 1000 --timeout 0 -- \"$PREFIX\"" ONLY_PLAIN_KEYS ") }\n\n"
           "_gossip_authors() { local -a dots=(${=\"$(_gossip_clock)\"}); compadd ${dots%:*} }\n\n"
           "_gossip() {\n    if ((CURRENT == 2)); then\n        _gossip_verbs\n        return\n"
@@ -596,7 +599,7 @@ static void put_zsh(void)
 
         printf("    %s)\n        _arguments -s", command->name);
         if (!command->nowhere)
-            printf(" \\\n            '--dir[the node'\\''s directory]:directory:_gossip_nodes'");
+            printf(" \\\n            '--dir=[the node'\\''s directory]:directory:_gossip_nodes'");
         for (; option && option->name; option++) {
             printf(" \\\n            '*--%s[", option->name);
             put_quoted(option->text, "'\\''");
@@ -635,7 +638,7 @@ static void put_fish_offer(enum command_offer offer, const char *words)
         fputs(" -a '(__gossip_dots)'", stdout);
         break;
     case OFFER_AUTHOR:
-        fputs(" -a '(__gossip_dots | string replace -r \":\\d+$\" \"\")'", stdout);
+        fputs(" -a '(__gossip_dots | string replace -r \":[0-9]+\\$\" \"\")'", stdout);
         break;
     case OFFER_KEY:
         fputs(" -a '(__gossip_keys)'", stdout);
@@ -661,10 +664,10 @@ static void put_fish(void)
 {
     fputs("# Completion of gossip for fish, made when it was built.\n\n"
           "function __gossip_ask\n"
-          "    set -l words (commandline -opc)\n"
+          "    set -l words (commandline -opc | string replace -r -- '^--dir=' --dir\\n)\n"
           "    set -l directory\n"
           "    if set -l at (contains -i -- --dir $words)\n"
-          "        set directory --dir $words[(math $at + 1)]\n"
+          "        set directory --dir (string replace -r -- '^~/' $HOME/ $words[(math $at + 1)])\n"
           "    end\n"
           "    gossip $argv[1] $directory $argv[2..-1]\n"
           "end\n\nfunction __gossip_keys\n"

@@ -1,12 +1,14 @@
-"""Completion in a real bash, by the file that is installed.
+"""Completion in real bash, zsh and fish, by the files that are installed.
 
 usage: completion.py GOSSIP COMPLETION
 
-Asks bash what it would offer for a line, as it does when the Tab key is pressed. Exit status 77:
-there is no bash.
+Asks bash what it would offer for a line, as it does when the Tab key is pressed. Then presses Tab
+in each shell, on a terminal. Exit status 77: there is no bash.
 """
 
 import os
+import re
+import select
 import shutil
 import subprocess
 import sys
@@ -23,6 +25,34 @@ _gossip
 printf '%s\n' "${COMPREPLY[@]}"
 """
 PATIENCE = 20
+SHELLS = {  # How each starts, and loads its file from the folder $FOLDER.
+    "bash": (["--norc", "-i"], "source $FOLDER/gossip"),
+    "zsh": (["-f", "-i"], "bindkey -e; fpath=($FOLDER $fpath); autoload compinit; compinit -u -D"),
+    "fish": (["--no-config", "-i"], "source $FOLDER/gossip.fish"),
+}
+COMPLAINT = re.compile(r"(?m)^(bash|zsh|fish|gossip|_\w+|\(eval\)|complete|string \w+):|not found|\(line \d+\)")
+
+
+def press_tab(shell, lines, root, environment):
+    """Types each line and a Tab. Returns the last word of each completed line, and all that was printed."""
+    terminal, inner = os.openpty()
+    with subprocess.Popen(["setsid", "-c", shell, *SHELLS[shell][0]], stdin=inner, stdout=inner, stderr=inner, cwd=root,
+                          env=dict(environment, HOME=root, TERM="xterm")) as process:
+        os.close(inner)
+        printed = ""
+        try:
+            # Ctrl-A goes to the start of the line, where echo makes it harmless.
+            for number, keys in enumerate([SHELLS[shell][1] + "; echo 0'='", *(
+                    f"{line}\t\x01echo {number}'=' " for number, line in enumerate(lines, 1))]):
+                os.write(terminal, keys.encode() + b"\n")
+                while not re.search(rf"{number}=.*\n", printed):
+                    if not select.select([terminal], [], [], PATIENCE)[0]:
+                        raise TimeoutError(printed)
+                    printed += os.read(terminal, 65536).decode(errors="replace")
+        finally:
+            process.kill()
+            os.close(terminal)
+    return [line.split()[-1] for line in re.findall(r"\d= (gossip .*)\n", printed)], printed
 
 
 def main():
@@ -65,14 +95,6 @@ def main():
         for text in ("one", "two", "three"):
             run("publish", "--dir", "n1", text)
 
-        for shell, name in (("zsh", "_gossip"), ("fish", "gossip.fish")):
-            if shutil.which(shell) is None:
-                print("not done: there is no %s to read its completion" % shell)
-                continue
-            good = subprocess.run([shell, "-n", os.path.join(os.path.dirname(completion), name)],
-                                  timeout=PATIENCE, check=False).returncode == 0
-            print("%s: %s reads its completion" % ("ok" if good else "FAILED", shell))
-            failed += not good
         offers("gossip ", ["init", "node", "publish", "relation", "help"])
         offers("gossip pub", ["publish"], exactly=True)
         offers("gossip publish --", ["--dir", "--json", "--help"], ["--all", "--listen"])
@@ -99,6 +121,16 @@ def main():
             run("put", "--dir", "n1", key, "v")
         offers("gossip get --dir n1 ca", ["cart/ann", "cart:bob"], exactly=True)
         offers("gossip watch --dir n1 --key cart:", ["bob"], exactly=True)
+        typed = {"gossip pub": "publish", "gossip log --dir n1 --author ": "n1", "gossip relation --dir n1 n": "n1:7",
+                 **{f"gossip get {words} ot": "other" for words in ("--dir n1", "--dir=n1", "--dir ~/n1")}}
+        for shell in SHELLS:
+            if shutil.which(shell) is None:
+                print("not done: there is no %s to read its completion" % shell)
+                continue
+            words, printed = press_tab(shell, typed, root, dict(environment, FOLDER=os.path.dirname(completion)))
+            good = words == list(typed.values()) and not COMPLAINT.search(printed)
+            print("ok: %s completes" % shell if good else "FAILED: %s completes %s in\n%s" % (shell, words, printed))
+            failed += not good
         # The count of former authors is no event.
         os.unlink(os.path.join(root, "gossip"))
         with open(os.path.join(root, "gossip"), "w", encoding="ascii") as mock:
