@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/library/service.h"
 #include "gossip/retention.h"
 #include "tests/campaign/rogue.h"
@@ -126,6 +127,79 @@ static bool false_addresses_are_soon_forgotten(struct story *story)
     return !has_false_addresses(world, site_node(world));
 }
 
+/* A line of 16 kbit/s that queues nothing, from OWNER to OTHER. */
+struct policer {
+    struct world *world;
+    uint64_t empty_ms; /* When its bucket was empty, had nothing been taken out since. */
+};
+
+static bool police(void *context, unsigned from, unsigned to,
+                   const struct gossip_datagram *datagram)
+{
+    enum { BYTES_A_MS = 2, BUCKET_MS = 2000 };
+    struct policer *policer = context;
+    uint64_t now_ms = world_now(policer->world);
+    uint64_t empty_ms = most(policer->empty_ms, now_ms - BUCKET_MS) +
+                        (datagram->size + VIRTUAL_HEADER_SIZE) / BYTES_A_MS;
+
+    if (from != OWNER || to != OTHER)
+        return false;
+    if (empty_ms <= now_ms)
+        policer->empty_ms = empty_ms;
+    return empty_ms > now_ms;
+}
+
+static bool catch_up_passes_a_policer(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+    static struct policer policer;
+    char text[1001] = "";
+
+    memset(text, 'x', sizeof(text) - 1);
+    virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 20});
+    world_run(world, STORY_MINUTE_MS);
+    policer.world = world;
+    world_set_tap(world, police, &policer);
+    for (unsigned i = 0; i < 300; i++)
+        story_tells(world, OWNER, text);
+    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(world_is_sound(world));
+    printf("%llu events of 300 have arrived\n",
+           (unsigned long long)story_have(world, OTHER, OWNER));
+    return story_have(world, OTHER, OWNER) >= 100;
+}
+
+static bool has_floor(struct world *world)
+{
+    return floor_of(world, THIRD).events > 0;
+}
+
+static bool floor_of_a_full_disk_is_whole(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 2,
+        &(struct world_options){
+            .stopped = true, .has_reserve = true, .unchecked = true, .nodes_max = 3});
+
+    for (unsigned i = 0; i < 2; i++) {
+        world_configure(world, i, "keep = 1\n");
+        world_start(world, i);
+    }
+    story_puts(world, OWNER, "kept");
+    write_and_await_pruning(world, 3, "pruned", OWNER);
+    world_stop(world, OTHER);
+    story_puts(world, OWNER, NULL);
+    world_fill_disk(world, OWNER, 0);
+    for (unsigned i = 0; world_tell(world, OWNER, "fills the rest") != 0; i++)
+        assert_in_range(i, 0, 1000);
+    world_run(world, STORY_MINUTE_MS);
+    world_fill_disk(world, OWNER, UINT64_MAX);
+    world_add(world);
+    assert_true(world_run_until(world, has_floor, STORY_HOUR_MS));
+    assert_true(story_have(world, THIRD, OWNER) <= 4); /* The delete has not come yet. */
+    return strcmp(story_values(world, THIRD), "kept") == 0;
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -135,6 +209,8 @@ int main(int argc, char **argv)
         {"pruned_fork_is_named", pruned_fork_is_named},
         {"put_returns_after_an_eviction", put_returns_after_an_eviction},
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
+        {"catch_up_passes_a_policer", catch_up_passes_a_policer},
+        {"floor_of_a_full_disk_is_whole", floor_of_a_full_disk_is_whole},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {
