@@ -665,6 +665,8 @@ int sqlite_rows_check_process(struct sqlite_rows *rows)
     return process_is_child(&rows->process) ? refuse_child(rows) : GOSSIP_OK;
 }
 
+/* Saves a batch in one transaction. The vector clock is the column have of the authors' rows, so it
+ * is committed together with the events that have raised it. */
 int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commit,
                      struct sqlite_room *room)
 {

@@ -1,8 +1,9 @@
 /*
  * Where UDP does not pass, the same sealed datagrams travel over WebSockets, one in each message.
  *
- * This is a transport around that of UDP. Each connection has a made-up address (address.h), so the
- * core knows nothing of it. port.h has the hub's side, and link.h the caller's.
+ * This is a transport around that of UDP. Each connection has a made-up address (address.h). The
+ * core sends to it as to any other, but knows its zone, and does not save it as a peer's address
+ * (greet.c). port.h has the hub's side, and link.h the caller's.
  */
 #ifndef CMD_WEBSOCKET_H
 #define CMD_WEBSOCKET_H

@@ -15,7 +15,7 @@
  *
  *   1. Each message about forwarding carries the sender's fitness, so this file writes and reads
  *      those messages. docs/reference/protocol.md has their bytes.
- *   2. A rate only orders peers, and only by a factor of two. Those who rely on a peer watch it.
+ *   2. A rate is a hint, and orders peers only by a factor of two. Who relies on a peer watches it.
  *   3. A peer that ignores several questions in a row is asked again only after a pause.
  *
  * fitness_check() asserts the limits of what is told and asked.
