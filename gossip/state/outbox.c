@@ -94,6 +94,8 @@ int node_send(struct gossip_node *node, uint32_t number, enum message_kind kind,
     unsigned count;
     int error = GOSSIP_OK;
 
+    if (node->standing.end != NULL)
+        return GOSSIP_OK; /* The message that we answer has put this node out. */
     /* The peer's address is proven. To unproven addresses this node sends only hellos. */
     assert(peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL);
     assert(plain_size <= sizeof(plain));

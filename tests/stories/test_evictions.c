@@ -50,6 +50,24 @@ static bool knows_why(struct world *world)
 }
 
 /* All are there. */
+/* Its saves have become slow, which it would tell in an ack of the part with its own eviction. */
+static void the_evicted_acks_nothing(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+    struct story_lost lost = {.from = 1, .to = 0, .left = UINT32_MAX};
+
+    world_run(world, STORY_MINUTE_MS);
+    world_set_tap(world, story_lose, &lost);
+    world_slow_disk(world, 1, 200);
+    assert_true(world_publish(world, 1, "slow", 4));
+    assert_true(world_evict_by(world, 1, 0));
+    world_run(world, STORY_MINUTE_MS);
+    world_set_tap(world, NULL, NULL);
+    assert_int_equal(standing(world, 1, 1), GOSSIP_STANDING_EVICTED);
+    story_end(story);
+}
+STORY_OF_DISKS(the_evicted_acks_nothing)
+
 static void removed(struct story *story)
 {
     struct world *world = story_begin(story, NODES);
@@ -426,9 +444,15 @@ STORY_OF_MEMORY(has_admitted_many)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(removed_again),  STORY_TEST(by_own_right),      STORY_TEST(removed),
-        STORY_TEST(late_word),      STORY_TEST(goes_on_talking),   STORY_TEST(forged),
-        STORY_TEST(admits_no_more), STORY_TEST(has_admitted_many),
+        STORY_TEST(removed_again),
+        STORY_TEST(by_own_right),
+        STORY_TEST(removed),
+        STORY_TEST(the_evicted_acks_nothing),
+        STORY_TEST(late_word),
+        STORY_TEST(goes_on_talking),
+        STORY_TEST(forged),
+        STORY_TEST(admits_no_more),
+        STORY_TEST(has_admitted_many),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
