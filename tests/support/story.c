@@ -45,6 +45,31 @@ int story_teardown(void **state)
     return 0;
 }
 
+void story_note(struct story_figure *figure, uint64_t value)
+{
+    assert_true(figure->count < sizeof(figure->values) / sizeof(*figure->values));
+    figure->values[figure->count++] = value;
+}
+
+void story_bound(struct story_figure *figure, uint64_t most)
+{
+    const struct story_figure noted = *figure;
+    size_t over = 0;
+    bool is_far_over = false;
+
+    figure->count = 0;
+    assert_true(noted.count > 0);
+    for (size_t i = 0; i < noted.count; i++) {
+        over += noted.values[i] > most;
+        is_far_over = is_far_over || noted.values[i] > 2 * most;
+    }
+    if (!is_far_over && (noted.count < 3 || 2 * over <= noted.count))
+        return;
+    for (size_t i = 0; i < noted.count; i++)
+        print_message("%" PRIu64 " ", noted.values[i]);
+    fail_msg("these figures are too high for the bound %" PRIu64, most);
+}
+
 bool story_is_short(void)
 {
     return getenv("GOSSIP_TEST_SEEDS") != NULL; /* Under valgrind, and sanitizers. */
