@@ -115,6 +115,24 @@ class ViewCommandTest(SidecarFixture):
         self.assertIn("--reconnect", view.communicate(timeout=PATIENCE)[1])
         self.assertEqual(view.returncode, NO_NODE)
 
+    def test_only_living_writers(self):
+        self.up("--period", "100ms", "--probe-period", "200ms")
+        other = self.init("n2", cluster=f"{self.n1}/cluster.key")
+        node = self.start(other, "--join", self.node.address, "--period", "100ms")
+        self.check(gossip("put", "--dir", other, "--received-by", "1", "conf/n2", "theirs"), OK)
+        self.do("put", "conf/n1", "ours")
+        self.follow(NOTE, "--alive", where=self.url)
+        self.await_runs("1 ours theirs")
+        node.end(signal.SIGKILL)
+        self.await_runs("1 ours theirs", "1 ours")
+        self.assertNotIn("theirs", self.do("view", "--alive"))
+        self.assertEqual((self.do("get", "conf/n2"), self.do("view").count("put\t")), ("theirs", 2))
+        self.start(other, "--join", self.node.address)
+        self.await_runs("1 ours theirs", "1 ours", "1 ours theirs")
+        self.node.end()
+        self.check(gossip("view", "--dir", self.n1, "--alive"), NO_NODE, out=b"")
+        self.check(gossip("view", "--backup", "file", "--alive"), USAGE, err="leave out --alive")
+
     def test_command_line(self):
         self.up()
         self.do("put", "--", "-a/b", "v")

@@ -186,6 +186,17 @@ def test_a_view_shows_own_writes_at_once(node, patient):
     assert "flag/before" not in view and len(view) == 1 and view.get("other") is None
 
 
+def test_a_view_of_living_writers(place, node, patient):
+    invitation = node.ask("POST /v1/invitations")["invitation"]
+    node.put("svc/n1", b"1")
+    with gossip_node.Node(place.folder / "n2", name="n2", invitation=invitation, **QUICK) as other:
+        other.put("svc/n2", b"2")
+        living, every = node.view("svc/", alive=True), node.view("svc/")
+        until(lambda: node.get("svc/n2") and set(living) == {"svc/n1", "svc/n2"})
+    until(lambda: node.get("svc/n2") and set(living) == {"svc/n1"})
+    assert set(every) == {"svc/n1", "svc/n2"}
+
+
 @pytest.mark.parametrize("place", ["node-aio", "connect-aio"], indirect=True)
 def test_a_view_of_many_keys_is_whole_while_they_change(place, node):
     """Each writer puts its keys in order. So in a state of the node, its new values have no gap."""
