@@ -99,12 +99,16 @@ class GossipCrowd(Crowd, Gossip):
             run(*self.verb(node, "init", "--name", f"n{node}"),
                 *(["--cluster", directory / "n0/cluster.key"] if node > 0 else []))
 
+    def listen_at(self, node: int) -> int:
+        """The port of a node other than the first."""
+        return 0
+
     def start(self) -> None:
         first = f"{LOOPBACK}:{self.ports[0]}"
         self.spawn(*self.verb(0, "node", "--listen", first, *self.node_options))
         run(*self.verb(0, "wait", "up"))
         for node in self.nodes[1:]:
-            self.spawn(*self.verb(node, "node", "--listen", f"{LOOPBACK}:0", "--join", first,
+            self.spawn(*self.verb(node, "node", "--listen", f"{LOOPBACK}:{self.listen_at(node)}", "--join", first,
                                   *self.node_options))
 
     def request(self, node: int, line: str, body: str = "") -> socket.socket:

@@ -23,6 +23,7 @@ import shaped
 import slow_disk
 import steady
 import partition
+import registry
 import writers
 from place import CannotRun, Failure, end_with_parent
 
@@ -48,6 +49,7 @@ class Sizes:
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
     crowd: int = MANY_NODES
+    ends: int = 3  # How often a node of a registry dies, and stops.
     apart_seconds: int = 40
     keys: int = 1000000
     shared_keys: int = 100000  # Of a cluster,
@@ -60,7 +62,7 @@ class Sizes:
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
-              crowd=5, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
+              crowd=5, ends=1, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
               shaped_seconds=2, steady_seconds=2,
               access_nodes=2, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
@@ -192,6 +194,13 @@ PARTS = {
         Column("idle traffic of a node", "bytes/s"),
         Column("memory of a node", "MiB"),
         Column("until all know of a stop", "s"),
+    ]),
+    "alive": Part(f"Who is up, among {NODES} real nodes", [
+        Column("until all views are right after a death", "s", "Serf"),
+        Column("after a stop", "s", "Serf"),
+        Column("after a return", "s", "Serf"),
+        Column("a node sends in an idle minute", "kB", "Serf"),
+        Column("and writes", "kB"),
     ]),
     "values": Part("Values", [
         Column("a put, one at a time", "events"),
@@ -476,6 +485,16 @@ def of_crowd(kind: type[crowd.Crowd], check: Callable[[Context], None]) -> Calla
     return measure
 
 
+def of_registry(kind: type[registry.Registry], nodes: int, **packages: str) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        need_own_network(context)
+        for program, package in packages.items():
+            need(program, package)
+        with kind(context.programs, context.directory, nodes) as servers:
+            return servers.registry_figures(context.sizes.idle_seconds, context.sizes.ends)
+    return measure
+
+
 def serf_latency(context: Context) -> Figures:
     need_serf(context)
     sizes = context.sizes
@@ -593,6 +612,9 @@ MEASURES = [
     Measure("crowd", GOSSIP, of_crowd(crowd.GossipCrowd, need_own_network)),
     Measure("crowd", "gossip, probes of 2 s", of_crowd(crowd.ProbingCrowd, need_own_network)),
     Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), "signatures, storage, causal order"),
+    Measure("alive", GOSSIP, of_registry(registry.GossipRegistry, NODES)),
+    Measure("alive", "gossip, a star of six", of_registry(registry.StarRegistry, 6, nft="nftables")),
+    Measure("alive", "Serf", of_registry(registry.SerfRegistry, NODES, serf="serf"), "signatures, storage, causal order"),
     Measure("values", GOSSIP, gossip_values),
     Measure("shaped", GOSSIP, gossip_shaped),
     Measure("links", GOSSIP, gossip_links),
