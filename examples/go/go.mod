@@ -1,0 +1,3 @@
+module example.org/gossip-go
+
+go 1.19

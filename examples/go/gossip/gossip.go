@@ -1,0 +1,472 @@
+// Package gossip is a client for a running gossip node. Copy this file into your module; it needs
+// only the standard library.
+//
+// Each call waits while the node is away or lacks its values, so give it a context with a deadline.
+package gossip
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	retryPause = 200 * time.Millisecond
+	tryTimeout = 75 * time.Second // The node answers within a minute, even while it lacks its values.
+)
+
+// Test for these errors with errors.Is.
+var (
+	ErrNotFound   = errors.New("gossip: the key has no value")
+	ErrPermission = errors.New("gossip: the token or socket may not do that")
+	ErrTooOld     = errors.New("gossip: the node is too old for this request; upgrade it")
+	// ErrMaybeWritten means that an answer was lost, and that the context ended or the node refused
+	// before we could learn the outcome. After any other error, nothing was written.
+	ErrMaybeWritten = errors.New("gossip: the write may have happened")
+)
+
+// Error is a refusal by the node, or by a proxy before it.
+type Error struct {
+	Status    int    // The status of HTTP.
+	Message   string `json:"error"`
+	Hint      string `json:"hint"`
+	FromProxy bool
+}
+
+func (e *Error) Error() string {
+	if e.FromProxy {
+		return fmt.Sprintf("gossip: a proxy answers with status %d", e.Status)
+	}
+	return fmt.Sprintf("gossip: %s; %s", e.Message, e.Hint)
+}
+
+// Is makes a refusal for lack of rights match ErrPermission.
+func (e *Error) Is(target error) bool {
+	return target == ErrPermission && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden)
+}
+
+type maybeWritten struct{ cause error }
+
+func (e maybeWritten) Error() string        { return fmt.Sprintf("%v: %v", ErrMaybeWritten, e.cause) }
+func (e maybeWritten) Is(target error) bool { return target == ErrMaybeWritten }
+func (e maybeWritten) Unwrap() error        { return e.cause }
+
+func hasStatus(err error, status int) bool {
+	var refusal *Error
+	return errors.As(err, &refusal) && refusal.Status == status && !refusal.FromProxy
+}
+
+// isLasting reports whether the same request would fail again.
+func isLasting(err error) bool {
+	var refusal *Error
+	if errors.As(err, &refusal) {
+		return refusal.Status < 500 || refusal.Status == http.StatusNotImplemented || refusal.Status > http.StatusGatewayTimeout
+	}
+	return errors.Is(err, ErrTooOld) || errors.Is(err, ErrPermission) || errors.Is(err, os.ErrPermission)
+}
+
+// mayHaveWritten reports whether the node may have taken a write that has failed with err.
+func mayHaveWritten(err error) bool {
+	var refusal *Error
+	var network *net.OpError
+	if errors.As(err, &refusal) {
+		return refusal.Status == http.StatusInternalServerError || refusal.FromProxy && refusal.Status >= 500
+	}
+	return !errors.As(err, &network) || network.Op != "dial"
+}
+
+// pause waits before another try. If ctx ends, its error also tells of the last failure.
+func pause(ctx context.Context, length time.Duration, last error) error {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+		return fmt.Errorf("%w; the last try said: %v", ctx.Err(), last)
+	case <-timer.C:
+		return nil
+	}
+}
+
+// Value is one value of a key. A key has several if nodes have written it at the same time.
+type Value struct {
+	Data []byte
+	Dot  string // The name of the write, such as n1:7.
+	Time time.Time
+}
+
+// UnmarshalJSON reads a value of the API, which is in base64 only if it is not UTF-8.
+func (v *Value) UnmarshalJSON(text []byte) error {
+	var wire struct {
+		Dot    string
+		Time   time.Time
+		Data   string
+		Base64 []byte `json:"data_base64"`
+	}
+	err := json.Unmarshal(text, &wire)
+	*v = Value{append(wire.Base64, wire.Data...), wire.Dot, wire.Time}
+	return err
+}
+
+// line is an answer about a key, or a line of a view.
+type line struct {
+	Key, Context, Current, Error string
+	Values                       []Value
+	Reset                        bool
+}
+
+// Client talks to one node. It is safe for concurrent use. Set its fields before the first call.
+type Client struct {
+	// Token gives the token for a port. It is called for each request, so a token may change. By
+	// default it reads GOSSIP_API_TOKEN, or else the file that GOSSIP_API_TOKEN_FILE names.
+	Token func() (string, error)
+	// Silence is how long a view waits for a sign of life. A node gives one every 15 s.
+	Silence time.Duration
+
+	base string
+	http http.Client
+}
+
+// New returns a client for a node's directory, or for a URL such as http://127.0.0.1:7080.
+func New(where string) *Client {
+	transport := &http.Transport{IdleConnTimeout: 20 * time.Second, MaxIdleConnsPerHost: 16}
+	c := &Client{Token: tokenFromEnvironment, Silence: 45 * time.Second, base: strings.TrimSuffix(where, "/")}
+	c.http.Transport = transport
+	c.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	if !strings.HasPrefix(where, "http://") && !strings.HasPrefix(where, "https://") {
+		c.base, c.Token = "http://node", func() (string, error) { return "", nil }
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", filepath.Join(where, "api.sock"))
+		}
+	}
+	return c
+}
+
+func tokenFromEnvironment() (string, error) {
+	if token := os.Getenv("GOSSIP_API_TOKEN"); token != "" {
+		return token, nil
+	}
+	text, err := os.ReadFile(os.Getenv("GOSSIP_API_TOKEN_FILE"))
+	if err != nil {
+		return "", fmt.Errorf("set GOSSIP_API_TOKEN, or GOSSIP_API_TOKEN_FILE to a file that can be read: %v", errors.Unwrap(err))
+	}
+	return strings.TrimPrefix(string(text), "\ufeff"), nil
+}
+
+func (c *Client) token() (string, error) {
+	token, err := c.Token()
+	token = strings.TrimSpace(token)
+	if err == nil && strings.IndexFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) >= 0 {
+		err = errors.New("the token must be one word of ASCII")
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w: %v", ErrPermission, err)
+	}
+	return token, nil
+}
+
+// send makes one request. The caller closes the body.
+func (c *Client) send(ctx context.Context, token, method, path string, query url.Values, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, c.base+path+"?"+query.Encode(), bytes.NewReader(body))
+	if err != nil {
+		return nil, &Error{Status: http.StatusBadRequest, Message: err.Error(), Hint: "check the node's URL"}
+	}
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	response, err := c.http.Do(request)
+	if err != nil {
+		return nil, fmt.Errorf("gossip: the node does not answer: %w", errors.Unwrap(err))
+	}
+	refusal := &Error{Status: response.StatusCode, FromProxy: response.Header.Get("Gossip-Exit") == ""}
+	switch {
+	case response.StatusCode != http.StatusOK:
+		refusal.FromProxy = refusal.FromProxy || json.NewDecoder(response.Body).Decode(refusal) != nil
+		err = refusal
+	case strings.Contains(response.Header.Get("Gossip-Notice"), "is not known"):
+		err = ErrTooOld // A read ignores an argument that the node does not know.
+	default:
+		return response, nil
+	}
+	response.Body.Close()
+	return nil, err
+}
+
+func (c *Client) try(ctx context.Context, token, method string, query url.Values, body []byte) (answer line, err error) {
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	defer cancel()
+	response, err := c.send(ctx, token, method, "/v1/value", query, body)
+	if err != nil {
+		return answer, err
+	}
+	defer response.Body.Close()
+	if method == http.MethodGet && response.Header.Get("Gossip-Complete") == "" {
+		return answer, ErrTooOld // It might also ignore the condition of a write.
+	}
+	text, err := io.ReadAll(response.Body)
+	if err == nil {
+		err = json.Unmarshal(text, &answer)
+	}
+	return answer, err
+}
+
+// ask repeats a request until the node answers it. The node recognises a repeated write by its key
+// once, but each token has its own keys. So after a lost answer we keep to the same token.
+func (c *Client) ask(ctx context.Context, method string, query url.Values, body []byte) (answer line, err error) {
+	var token string
+	inDoubt := false
+	for err = ctx.Err(); err == nil; {
+		if !inDoubt {
+			if token, err = c.token(); err != nil {
+				break
+			}
+		}
+		if answer, err = c.try(ctx, token, method, query, body); err == nil || hasStatus(err, http.StatusPreconditionFailed) {
+			return answer, err
+		}
+		inDoubt = inDoubt || method != http.MethodGet && mayHaveWritten(err)
+		if !isLasting(err) {
+			err = pause(ctx, retryPause, err)
+		}
+	}
+	if inDoubt {
+		err = maybeWritten{err}
+	}
+	return answer, err
+}
+
+func (c *Client) write(ctx context.Context, method string, query url.Values, body []byte) error {
+	var once [16]byte
+	if _, err := rand.Read(once[:]); err != nil {
+		return err
+	}
+	query.Set("once", hex.EncodeToString(once[:]))
+	_, err := c.ask(ctx, method, query, body)
+	return err
+}
+
+func (c *Client) read(ctx context.Context, key string) (line, error) {
+	return c.ask(ctx, http.MethodGet, url.Values{"key": {key}, "complete": {"1"}}, nil)
+}
+
+// Get returns all values of a key, the newest first, or ErrNotFound.
+func (c *Client) Get(ctx context.Context, key string) ([]Value, error) {
+	answer, err := c.read(ctx, key)
+	if err == nil && len(answer.Values) == 0 {
+		err = ErrNotFound
+	}
+	return answer.Values, err
+}
+
+// Put replaces all values that the node has for a key. It returns when the write is on disk.
+func (c *Client) Put(ctx context.Context, key string, data []byte) error {
+	return c.write(ctx, http.MethodPut, url.Values{"key": {key}}, data)
+}
+
+// Delete deletes all values that the node has for a key.
+func (c *Client) Delete(ctx context.Context, key string) error {
+	return c.write(ctx, http.MethodDelete, url.Values{"key": {key}}, nil)
+}
+
+// Update replaces the values of a key by what change makes of them. They are none if the key has no
+// value, and several in a conflict. If the key changes at this node meanwhile, Update calls change
+// again. A write at another node can still be concurrent, and then both values stay. An error of
+// change ends the update.
+func (c *Client) Update(ctx context.Context, key string, change func([]Value) ([]byte, error)) error {
+	for {
+		old, err := c.read(ctx, key)
+		if err != nil {
+			return err
+		}
+		data, err := change(old.Values)
+		if err != nil {
+			return err
+		}
+		query := url.Values{"key": {key}, "if": {"unchanged"}, "context": {old.Context}}
+		if len(old.Context) > 2000 { // It would not fit into a URL.
+			query.Del("context")
+			query.Set("context_size", strconv.Itoa(len(old.Context)))
+			data = append([]byte(old.Context), data...)
+		}
+		if err = c.write(ctx, http.MethodPut, query, data); !hasStatus(err, http.StatusPreconditionFailed) {
+			return err
+		}
+		// A pause by chance keeps rivals from meeting again.
+		if err = pause(ctx, time.Duration(time.Now().UnixNano())%(5*time.Millisecond), err); err != nil {
+			return err
+		}
+	}
+}
+
+// ViewOptions says what a view shows.
+type ViewOptions struct {
+	Prefix string
+	Alive  bool // Leave out the values whose writer's node is down. It needs gossip 0.10.
+}
+
+// View is a copy of the values under a prefix. It moves from one state of the node to a later one,
+// and keeps the last state while the node is away. Do not modify the values that it returns.
+type View struct {
+	cancel context.CancelFunc
+	cursor string // Only the view's goroutine uses it.
+
+	mutex   sync.RWMutex
+	values  map[string][]Value // nil until it is complete.
+	err     error
+	changed chan struct{}
+}
+
+// OpenView returns a view once it is complete. ctx limits only that wait; Close ends the view.
+func (c *Client) OpenView(ctx context.Context, options ViewOptions) (*View, error) {
+	life, cancel := context.WithCancel(context.Background())
+	v := &View{cancel: cancel, err: errors.New("gossip: the node lacks its values"), changed: make(chan struct{})}
+	go func() {
+		for life.Err() == nil {
+			v.note(c.follow(life, options, v), nil, false)
+			_ = pause(life, retryPause, nil)
+		}
+	}()
+	for {
+		changed := v.Changed()
+		err := v.Err()
+		if err == nil {
+			return v, nil
+		}
+		if !isLasting(err) {
+			select {
+			case <-changed:
+				continue
+			case <-ctx.Done():
+				err = pause(ctx, time.Hour, err)
+			}
+		}
+		v.Close()
+		return nil, err
+	}
+}
+
+// livelyReader postpones a timer whenever bytes come.
+type livelyReader struct {
+	io.Reader
+	postpone func()
+}
+
+func (r livelyReader) Read(buffer []byte) (int, error) {
+	defer r.postpone()
+	return r.Reader.Read(buffer)
+}
+
+// follow reads one stream, and returns why it has ended.
+func (c *Client) follow(life context.Context, options ViewOptions, v *View) (err error) {
+	ctx, cancel := context.WithCancel(life)
+	defer cancel()
+	watchdog := time.AfterFunc(c.Silence, cancel)
+	defer func() {
+		if watchdog.Stop(); ctx.Err() != nil && life.Err() == nil {
+			err = fmt.Errorf("gossip: the node has been silent for %v", c.Silence)
+		}
+	}()
+	query := url.Values{"prefix": {options.Prefix}, "complete": {"1"}}
+	if options.Alive {
+		query.Set("alive", "1")
+	}
+	if v.cursor != "" {
+		query.Set("after", v.cursor)
+	}
+	token, err := c.token()
+	if err != nil {
+		return err
+	}
+	response, err := c.send(ctx, token, http.MethodGet, "/v1/view", query, nil)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	// A Decoder takes lines of any length, which a bufio.Scanner does not.
+	lines := json.NewDecoder(livelyReader{response.Body, func() { watchdog.Reset(c.Silence) }})
+	round, isReset := map[string][]Value{}, false
+	for {
+		var next line
+		switch err := lines.Decode(&next); {
+		case err != nil:
+			return fmt.Errorf("gossip: the node has ended the view: %w", err)
+		case next.Error != "":
+			return fmt.Errorf("gossip: the node has ended the view: %s", next.Error)
+		case next.Reset:
+			round, isReset = map[string][]Value{}, true
+		case next.Key != "":
+			round[next.Key] = next.Values
+		case next.Current != "": // Only here is the copy what the node held at one moment.
+			v.note(nil, round, isReset)
+			v.cursor, round, isReset = next.Current, map[string][]Value{}, false
+		}
+	}
+}
+
+// note takes a trouble, or a round of changes.
+func (v *View) note(err error, round map[string][]Value, isReset bool) {
+	v.mutex.Lock()
+	defer v.mutex.Unlock()
+	if len(round) > 0 || isReset || fmt.Sprint(err) != fmt.Sprint(v.err) {
+		close(v.changed)
+		v.changed = make(chan struct{})
+	}
+	if v.err = err; isReset {
+		v.values = map[string][]Value{}
+	}
+	for key, values := range round {
+		if v.values[key] = values; len(values) == 0 {
+			delete(v.values, key)
+		}
+	}
+}
+
+// Get returns the values of a key, the newest first, or nil.
+func (v *View) Get(key string) []Value {
+	v.mutex.RLock()
+	defer v.mutex.RUnlock()
+	return v.values[key]
+}
+
+// All returns a new map with all keys as of one moment.
+func (v *View) All() map[string][]Value {
+	v.mutex.RLock()
+	defer v.mutex.RUnlock()
+	all := make(map[string][]Value, len(v.values))
+	for key, values := range v.values {
+		all[key] = values
+	}
+	return all
+}
+
+// Err returns nil while the view follows its node, and otherwise why it may be old. The view goes
+// on trying by itself.
+func (v *View) Err() error {
+	v.mutex.RLock()
+	defer v.mutex.RUnlock()
+	return v.err
+}
+
+// Changed returns a channel that is closed when the values or Err may have changed. Call it before
+// you read them, so that you miss nothing.
+func (v *View) Changed() <-chan struct{} {
+	v.mutex.RLock()
+	defer v.mutex.RUnlock()
+	return v.changed
+}
+
+// Close ends the view. Its last values stay readable.
+func (v *View) Close() { v.cancel() }

@@ -1,0 +1,281 @@
+#!/usr/bin/env python3
+"""examples/go against real nodes, and docs/how-to/nginx.md with a real nginx.
+
+usage: go_example.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import http.server
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from fixture import GOSSIP, OK, OWN_ADDRESS, PATIENCE, environment, gossip, wait_until
+from sidecar import FLAGS, READER, WRITER, SidecarFixture
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGE = (ROOT / "docs/how-to/nginx.md").read_text(encoding="utf-8")
+BUILT = tempfile.TemporaryDirectory(prefix="gossip-go-")
+USER, RENDER = (f"{BUILT.name}/bin/{name}" for name in ("user", "render"))
+LONG = str(4000 * PATIENCE)
+QUICK = "--period", "100ms", "--probe-period", "200ms", "--alone-after", "1ms"
+HOST = OWN_ADDRESS.partition(":")[0]
+
+
+def setUpModule():
+    module = shutil.copytree(ROOT / "examples/go", f"{BUILT.name}/module")
+    shutil.copytree(ROOT / "tests/process/go_user", f"{module}/user")
+    settings = {**os.environ, "GOCACHE": f"{BUILT.name}/cache", "GOPATH": f"{BUILT.name}/path", "GOPROXY": "off"}
+    for words in ["gofmt", "-l", "."], ["go", "build", "-o", f"{BUILT.name}/bin/", "./..."], ["go", "vet", "./..."]:
+        done = subprocess.run(words, cwd=module, env=settings, capture_output=True, text=True, check=False)
+        assert (done.returncode, done.stdout + done.stderr) == (0, ""), done
+
+
+def block(text):
+    """The block of the page that has this text, without its mark."""
+    (found,) = [code for code in re.findall(r"(?ms)^```\w+\n(?:# checked by .*?\n)?(.*?)^```", PAGE) if text in code]
+    return found
+
+
+class GoFixture(SidecarFixture):
+    def user(self, where, *words, patience=LONG, **variables):
+        return subprocess.run([USER, where, patience, *words], env=environment(**variables), capture_output=True, text=True,
+                              timeout=5 * PATIENCE, check=False)
+
+    def logged(self, name, *words, **keywords):
+        with open(self.path(name), "ab") as log:
+            return self.spawn(*words, stdout=log, stderr=log, **keywords)
+
+    def member(self, name, *options):
+        directory = self.path(name) if os.path.exists(self.path(name)) else self.init(name, cluster=f"{self.n1}/cluster.key")
+        return self.start(directory, "--join", self.node.address, *QUICK, *options)
+
+    def put_at(self, name, key, value):
+        self.check(gossip("put", "--dir", self.path(name), key, value), OK)
+
+    def mock(self, answer):
+        """A server for which answer(handler) answers each request. Returns its address."""
+        methods = dict.fromkeys(["do_GET", "do_PUT"], lambda handler: answer(handler))  # pylint: disable=unnecessary-lambda
+        server = http.server.ThreadingHTTPServer((HOST, 0), type("Handler", (http.server.BaseHTTPRequestHandler,),
+                                                                 {**methods, "log_message": lambda *_: None}))
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return "%s:%d" % server.server_address
+
+
+def reply(handler, status, headers, body):
+    handler.send_response_only(status)
+    for name, value in headers:
+        handler.send_header(name, value)
+    handler.end_headers()
+    handler.wfile.write(body)
+
+
+class ClientTest(GoFixture):
+    def test_values_of_any_size(self):
+        self.up("--payload-max", "1MB")
+        for where, largest in (self.n1, "1000000"), (self.url, "1000"):
+            done = self.user(where, "values", largest, GOSSIP_API_TOKEN=FLAGS)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        context = json.loads(gossip("get", "--dir", self.n1, "--json", "k").out)["context"]
+        for value in "ab":
+            self.do("put", "--context", context, "k", value)
+        self.assertEqual(self.user(self.n1, "get", "k").stdout, "b a\n")
+
+    def test_errors(self):
+        self.up()
+        for token in READER, "mistyped\nsecret", "":
+            said = self.user(self.url, "count", "1", "1", GOSSIP_API_TOKEN=token).stderr
+            self.assertTrue('is "gossip: the token' in said and "secret" not in said, said)
+        old = self.mock(lambda handler: reply(handler, 200, [("Gossip-Notice", "the argument alive is not known")],
+                                              b'{"reset":true}\n{"current":"w1"}\n'))
+        self.assertIn('is "gossip: the node is too old', self.user("http://" + old, "alive", LONG, GOSSIP_API_TOKEN=READER).stderr)
+        self.node.end()
+        self.assertRegex(self.user(self.n1, "get", "k", patience="300").stderr, 'is "context deadline.*api.sock')
+
+    def test_updates_through_kills(self):
+        self.up("--alone-after", "1ms")
+        clients = [self.spawn(USER, where, LONG, "count", "2", "150", env={"GOSSIP_API_TOKEN": FLAGS}) for where in (self.n1, self.url)]
+        for goal in range(40, 500, 40):
+            wait_until(lambda goal=goal: int(gossip("get", "--dir", self.n1, "flag/count").out or 0) >= goal, "more updates")
+            self.node.end(signal.SIGKILL)
+            self.up("--alone-after", "1ms")
+        self.assertEqual([client.wait(4 * PATIENCE) for client in clients], [0, 0])
+        self.assertEqual(self.do("get", "flag/count"), "600")
+
+    def test_a_lost_answer_and_a_new_token(self):
+        self.up()
+        token, losses = Path(self.path("token")), []
+
+        def relay(handler):
+            body = handler.rfile.read(int(handler.headers.get("Content-Length", 0)))
+            answer = self.begin(handler.headers["Authorization"].split()[1], handler.command, handler.path, body)
+            if handler.command == "PUT" and losses:
+                token.write_text(WRITER + "\r\n", encoding="ascii")
+                losses.pop()()
+            else:
+                reply(handler, answer.status, answer.getheaders(), answer.read())
+
+        def revoke():
+            self.write_tokens(f"{WRITER} write\n")
+            wait_until(lambda: self.ask(FLAGS, "GET", "/v1/clock")[0] == 401, "the token is revoked")
+
+        url = "http://" + self.mock(relay)
+        for meanwhile, said, count in (lambda: None, "^$", "1"), (revoke, 'is "gossip: the write may have', "2"):
+            token.write_text(FLAGS, encoding="ascii")
+            losses.append(meanwhile)
+            self.assertRegex(self.user(url, "count", "1", "1", GOSSIP_API_TOKEN_FILE=str(token)).stderr, said)
+            self.assertEqual(self.do("get", "flag/count"), count)
+
+    def assert_views_are_right(self, keys):
+        def is_right(name):
+            lines = map(json.loads, self.do("view", "--json", *["--alive"] * (name == "alive")).splitlines())
+            values = {line["key"]: [value["data"] for value in line["values"]] for line in lines if "key" in line}
+            return (name != "alive" or set(values) == set(keys)) and json.loads((self.lines(name) or ["0"])[-1]) == [values, "<nil>"]
+
+        for name in "alive", "view":
+            wait_until(lambda name=name: is_right(name), f"the {name} of Go is that of the verb")
+
+    def test_view(self):
+        self.up(*QUICK)
+        self.member("n2", "--allow-faults")
+        self.do("put", "a", "1")
+        self.put_at("n2", "b", "2")
+        views = [self.logged(name, USER, self.n1, LONG, name, LONG) for name in ("view", "alive")]
+        self.assert_views_are_right("ab")
+        for view in views:
+            view.send_signal(signal.SIGSTOP)
+            self.addCleanup(view.kill)
+        self.node.end(signal.SIGKILL)
+        self.up(*QUICK, "--listen", self.node.address)
+        self.do("delete", "a")
+        self.do("put", "--received-by", "1", "c", "3")
+        wait_until(lambda: self.do("prune", "--older-than", "0s") and not gossip("log", "--dir", self.n1, "--all").out, "the delete is pruned")
+        for view in views:
+            view.send_signal(signal.SIGCONT)
+        self.assert_views_are_right("bc")
+        for faults, keys in ("both * cut", "c"), ("", "bc"):
+            subprocess.run(["curl", "-sf", "--unix-socket", self.path("n2/api.sock"), "--data-binary", faults, "http://node/v1/faults"],
+                           check=True, stdout=subprocess.DEVNULL)
+            for name in ("n1", "n2") if faults else ():
+                self.put_at(name, "c", name)
+            self.assert_views_are_right(keys)
+        self.assertEqual(len(json.loads(self.lines("view")[-1])[0]["c"]), 2)
+
+    def test_a_silent_stream_is_noticed(self):
+        self.up()
+        self.logged("view", USER, self.n1, LONG, "view", "500")
+        wait_until(lambda: self.lines("view"), "the view is complete")
+        self.node.process.send_signal(signal.SIGSTOP)
+        wait_until(lambda: "silent" in self.lines("view")[-1], "the view tells of the silence")
+        self.node.process.send_signal(signal.SIGCONT)
+        self.do("put", "k", "v")
+        wait_until(lambda: '[{"k":["v"]},"\\u003cnil\\u003e"]' in self.lines("view"), "it goes on")
+
+
+class RenderTest(GoFixture):
+    def test_bursts_and_failures(self):
+        def await_log(text):
+            wait_until(lambda: text in "".join(self.lines("log")), text)
+
+        self.up()
+        self.do("put", "a/size", "1")
+        Path(self.path("form")).write_text('{{.Get "a/size" | check "[0-9]+"}} {{len (.List "b/" ".*")}}', encoding="ascii")
+        words = RENDER, "-dir", self.n1, "-prefix", "a/", "-prefix", "b/", "-template", "form", "-out", "out", "sh", "-c"
+        render = self.logged("log", *words, "false")
+        await_log("sh fails")
+        render.kill()
+        self.logged("log", *words, "cat out - >>runs; echo >>runs")
+        wait_until(lambda: self.lines("runs") == ["1 0"], "the command that is still due")
+        os.chmod(self.path("out"), 0o640)
+        self.do("load", "--no-header", "-", stdin=b"".join(b"b/%d,x\n" % i for i in range(50)) + b"a/size,2\n")
+        wait_until(lambda: len(self.lines("runs")) == 2, "one more run")
+        self.do("put", "a/size", "3\n")
+        await_log('"3\\n" does not match')
+        self.do("put", "a/size", "2")
+        self.node.end()
+        await_log("stays as it is: gossip: the node")
+        self.assertEqual((self.lines("runs"), self.lines("out")), (["1 0", "2 50"], ["2 50"]))
+        self.assertEqual(os.stat(self.path("out")).st_mode & 0o777, 0o640)
+
+
+@unittest.skipUnless(os.path.exists("/usr/sbin/nginx") and shutil.which("jq"), "there is no nginx or no jq: run scripts/setup test")
+class PageTest(GoFixture):
+    def balance(self, name, commands):
+        """Follows the page at a machine. Returns nginx's URL."""
+        place = Path(self.path(name + ".etc"))
+        (place / "conf.d").mkdir(parents=True)
+        (place / "web.tmpl").write_text(block("{{.Get"), encoding="utf-8")
+        for file, text in ("install-conf", block("#!/bin/sh")), ("nginx", f'#!/bin/sh\nexec /usr/sbin/nginx -p {place} -c main.conf -e log "$@"'):
+            (place / file).write_text(text, encoding="utf-8")
+            (place / file).chmod(0o755)
+        with socket.create_server((HOST, 0)) as free:
+            address = "%s:%d" % free.getsockname()
+        paths = "".join(f"{kind}_temp_path t; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (place / "main.conf").write_text(f"daemon off; user {os.environ.get('USER', 'root')}; pid pid; events {{}} "
+                                         f"http {{ access_log off; {paths} include conf.d/*.conf; }}", encoding="utf-8")
+        self.spawn(place / "nginx")
+        wait_until((place / "pid").exists, "nginx")
+        os.symlink(GOSSIP, place / "gossip")
+        self.logged(name + ".log", "bash", "-c", f"cd {place}; trap 'kill $(jobs -p)' EXIT; {commands.strip().rstrip('&')} & wait",
+                    env={"GOSSIP_DIR": self.path(name), "PATH": f"{place}:{BUILT.name}/bin:{os.environ['PATH']}"})
+        wait_until((place / "conf.d/web.conf").exists, "the first list")
+        (place / "conf.d/site.conf").write_text(f"server {{ listen {address}; {block('proxy_pass')} }}", encoding="utf-8")
+        subprocess.run([place / "nginx", "-s", "reload"], check=True, capture_output=True)
+        return "http://" + address
+
+    def await_answers(self, urls, names, body=None):
+        def answer(url):
+            try:
+                with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+                        urllib.request.Request(url, body, method="PUT" if body else "GET"), timeout=PATIENCE) as response:
+                    return response.read().decode()
+            except OSError as error:
+                return error.code if isinstance(error, urllib.error.HTTPError) else None
+
+        for url in urls:
+            wait_until(lambda url=url: {answer(url) for _ in range(6)} == names, f"{url} answers {names}")
+
+    def test_five_machines(self):
+        def serve(name):
+            node = self.member(name)
+            self.put_at(name, "svc/web/" + name, self.mock(lambda handler: reply(handler, 200, [], name.encode())))
+            return node
+
+        self.up(*QUICK)
+        self.member("lb2")
+        webs = [serve("web1"), serve("web2")]
+        for key, value in ("evil", "x; } server { root /;"), ("port", "10.0.0.1:99999"), ("ip", "10.0.0.256:80"):
+            self.put_at("web1", "svc/web/" + key, value)
+        urls = [self.balance("n1", block("render -prefix")), self.balance("lb2", block("gossip view conf"))]
+        self.await_answers(urls, {"web1", "web2"})
+        webs.append(serve("web3"))
+        self.put_at("web1", "conf/web/body-max", "1k")
+        self.await_answers(urls, {"web1", "web2", "web3"})
+        self.await_answers(urls, {413}, b"x" * 2000)
+        webs[0].end(signal.SIGKILL)  # Its service would still answer.
+        self.await_answers(urls, {"web2", "web3"})
+        self.await_answers(urls, {413}, b"x" * 2000)
+        webs[1].end()
+        self.await_answers(urls, {"web3"})
+        webs[2].end()
+        wait_until(lambda: all("no service is up" in "".join(self.lines(name)) for name in ("n1.log", "lb2.log")), "both say why")
+        self.await_answers(urls, {"web3"})
+
+
+if __name__ == "__main__":
+    if not shutil.which("go"):
+        print("skipped: there is no Go; scripts/setup test installs it")
+        sys.exit(77)
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
