@@ -38,7 +38,7 @@ simulate = executable('simulate', 'simulate.c', '../support/remembered_checksums
 
 programs = {
   'plan': {},
-  'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false},
+  'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false, 'dear': true},
 }
 
 known_faults = executable('known_faults', 'known_faults.c', dependencies: [support, campaign, cmocka])

@@ -325,7 +325,11 @@ static void test_unread_answers_have_a_limit(void **state)
     say(late, "GET /v1/keys", "", "");
     for (unsigned i = 0; i < 5; i++)
         pass(1000);
-    assert_int_not_equal(gossip_server_timeout_ms(server), 0);
+    /* The server does not spin, although a timer may just have become due. */
+    for (unsigned turns = 0; gossip_server_timeout_ms(server) == 0; turns++) {
+        assert_in_range(turns, 0, 10);
+        pass(0);
+    }
     answered[recv(late, answered, sizeof(answered) - 1, MSG_DONTWAIT)] = '\0';
     assert_null(strstr(answered, "\"key\""));
     pass(10000);

@@ -925,9 +925,9 @@ static void test_restored_shop_gets_its_events_from_a_busy_office(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(narrow_writer_sends_one_copy),
+        DEAR_STORY_TEST(narrow_writer_sends_one_copy),
         STORY_TEST(writer_on_lte_keeps_up),
-        STORY_TEST(writer_returns_to_direct_pushes),
+        DEAR_STORY_TEST(writer_returns_to_direct_pushes),
         STORY_TEST(wide_writer_pushes_directly),
         STORY_TEST(option_sends_one_copy_from_the_start),
         STORY_TEST(metered_peers_are_chosen_last),
@@ -944,7 +944,7 @@ int main(void)
         STORY_TEST(writer_finds_that_its_line_has_got_worse),
         STORY_TEST(limited_peers_share_the_copies),
         STORY_TEST(backlog_crosses_a_line_that_has_got_worse),
-        STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
+        DEAR_STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
         STORY_TEST(narrow_office_serves_all_shops),
         STORY_TEST(put_and_stop_on_a_full_line_reaches_all),
         STORY_TEST(line_of_unknown_width_keeps_nobody_waiting),
@@ -952,15 +952,15 @@ int main(void)
         STORY_TEST(answer_that_does_not_flow_is_cut),
         STORY_TEST(answer_is_cut_if_the_flows_are_full),
         STORY_TEST(late_gateway_does_not_take_a_slot),
-        STORY_TEST(slow_reader_fetches_each_event_once),
-        STORY_TEST(large_events_cross_an_awful_link_about_once),
+        DEAR_STORY_TEST(slow_reader_fetches_each_event_once),
+        DEAR_STORY_TEST(large_events_cross_an_awful_link_about_once),
         STORY_TEST(trickling_source_is_overtaken),
         STORY_TEST(slow_reader_fetches_several_authors_once),
         STORY_TEST(source_that_goes_on_is_trusted_again),
         STORY_TEST(large_runs_wait_for_a_lost_part),
         STORY_TEST(acks_fit_a_narrow_uplink),
-        STORY_TEST(long_queue_stays_short),
-        STORY_TEST(busy_sender_fills_the_link),
+        DEAR_STORY_TEST(long_queue_stays_short),
+        DEAR_STORY_TEST(busy_sender_fills_the_link),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -522,7 +522,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_promise_that_is_not_kept, begin, end),
         cmocka_unit_test_setup_teardown(test_one_budget_for_a_whole_pull, begin, end),
-        cmocka_unit_test_setup_teardown(test_questions_without_end, begin, end),
+        DEAR(test_questions_without_end, begin, end),
         cmocka_unit_test_setup_teardown(test_branch_of_an_old_event, begin, end),
         cmocka_unit_test_setup_teardown(test_boxes_from_false_addresses, begin, end),
         cmocka_unit_test_setup_teardown(test_recorded_hello, begin, end),

@@ -411,12 +411,12 @@ static void test_newcomer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_runaway_writer),
+        DEAR(test_runaway_writer, NULL, NULL),
         cmocka_unit_test(test_thousands_of_epochs),
         cmocka_unit_test(test_causes_without_room),
-        cmocka_unit_test(test_waiting_epochs),
+        DEAR(test_waiting_epochs, NULL, NULL),
         cmocka_unit_test(test_forged_seals),
-        cmocka_unit_test(test_digests),
+        DEAR(test_digests, NULL, NULL),
         cmocka_unit_test(test_certificates),
         STORY_TEST(burst),
         STORY_TEST(newcomer),

@@ -398,7 +398,7 @@ int main(void)
         STORY_TEST(timeout_runs_only_while_values_come),
         STORY_TEST(timeout_runs_once_the_earlier_write_is_done),
         STORY_TEST(outcomes_are_those_of_the_manual),
-        STORY_TEST(ten_new_nodes_change_no_value),
+        DEAR_STORY_TEST(ten_new_nodes_change_no_value),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -322,21 +322,18 @@ static void test_story(void **state)
     story_tell_over(*(story_teller **)*state, WORLD_SQLITE, 2);
 }
 
-#define TOLD(name)                                                                                 \
-    {                                                                                              \
-#name, test_story, NULL, story_teardown, &(story_teller *)                                 \
-        {                                                                                          \
-            name                                                                                   \
-        }                                                                                          \
-    }
+/* clang-format off */
+#define TOLD(name) {#name, test_story, NULL, story_teardown, &(story_teller *){name}}
+#define DEAR_TOLD(name) {#name " (dear)", test_story, NULL, story_teardown, &(story_teller *){name}}
+/* clang-format on */
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TOLD(silent_member_costs_an_epoch), TOLD(snapshot_of_a_running_node),
-        TOLD(each_start_is_a_reboot),       TOLD(new_nodes_take_all_epochs),
-        TOLD(readers_skip_a_replaced_put),  TOLD(short_cursor_on_another_branch),
-        TOLD(short_tokens_outlast_floors),  TOLD(many_authors_are_a_warning),
+        TOLD(silent_member_costs_an_epoch),     TOLD(snapshot_of_a_running_node),
+        TOLD(each_start_is_a_reboot),           DEAR_TOLD(new_nodes_take_all_epochs),
+        TOLD(readers_skip_a_replaced_put),      TOLD(short_cursor_on_another_branch),
+        DEAR_TOLD(short_tokens_outlast_floors), TOLD(many_authors_are_a_warning),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

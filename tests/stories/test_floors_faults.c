@@ -315,8 +315,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(pruning),
-        STORY_TEST(taking),
-        STORY_TEST(way_out_of_full_disk),
+        DEAR_STORY_TEST(taking),
+        DEAR_STORY_TEST(way_out_of_full_disk),
 
         STORY_TEST(table_without_commit),
     };

@@ -100,7 +100,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(run_from_memory),
-        STORY_TEST(run_that_is_read_again),
+        DEAR_STORY_TEST(run_that_is_read_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

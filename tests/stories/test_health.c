@@ -198,7 +198,7 @@ LONG_STORY(closed_way_is_no_alarm, 4)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(busy_is_sound),          STORY_TEST(stuck_says_so),
+        DEAR_STORY_TEST(busy_is_sound),     STORY_TEST(stuck_says_so),
         STORY_TEST(budget_is_told),         STORY_TEST(catches_up_with_the_busy),
         STORY_TEST(closed_way_is_no_alarm), STORY_TEST(call_finds_a_healed_member),
     };

@@ -202,8 +202,9 @@ LONG_STORY(large_file, 1)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(newcomer_to_one),    STORY_TEST(newcomer_to_many), STORY_TEST(restore),
-        STORY_TEST(partition_of_a_day), STORY_TEST(all_restarted),    STORY_TEST(large_file),
+        STORY_TEST(newcomer_to_one), DEAR_STORY_TEST(newcomer_to_many),
+        DEAR_STORY_TEST(restore),    DEAR_STORY_TEST(partition_of_a_day),
+        STORY_TEST(all_restarted),   DEAR_STORY_TEST(large_file),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

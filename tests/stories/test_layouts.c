@@ -306,7 +306,7 @@ int main(void)
         STORY_TEST(one_is_gone),
         STORY_TEST(absent_are_found_again),
         STORY_TEST(cut_off_removes_nobody),
-        STORY_TEST(guests_go_by_themselves),
+        DEAR_STORY_TEST(guests_go_by_themselves),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -79,7 +79,7 @@ static void test_work_for_each_pair(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_work_for_each_pair)};
+    const struct CMUnitTest tests[] = {DEAR(test_work_for_each_pair, NULL, NULL)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,6 +18,7 @@
 #include "gossip/membership.h"
 #include "store/virtual/virtual_operations.h"
 #include "tests/campaign/campaign.h"
+#include "tests/support/story.h"
 #include "tests/support/former.h"
 
 #define OK(call) assert_int_equal(call, GOSSIP_OK)
@@ -578,13 +579,13 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_golden_bytes),
         cmocka_unit_test(test_random_lists),
-        cmocka_unit_test(test_upgrade_floor_and_recovery),
-        cmocka_unit_test(test_crash_at_every_write_of_an_upgrade),
+        DEAR(test_upgrade_floor_and_recovery, NULL, NULL),
+        DEAR(test_crash_at_every_write_of_an_upgrade, NULL, NULL),
         cmocka_unit_test(test_upgrade_on_a_full_disk),
         cmocka_unit_test(test_set_with_the_end_word),
         cmocka_unit_test(test_upgrade_of_a_damaged_store),
         cmocka_unit_test(test_damaged_references),
-        cmocka_unit_test(test_slow_join_is_not_stuck),
+        DEAR(test_slow_join_is_not_stuck, NULL, NULL),
         cmocka_unit_test(test_same_campaigns),
     };
     int failed;

@@ -188,7 +188,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY_TEST(slow_link_is_filled),      STORY_TEST(heavy_loss),
         STORY_TEST(rate_is_capped),           STORY_TEST(steady_writer),
-        STORY_TEST(large_datagrams_are_lost), STORY_TEST(false_acks),
+        STORY_TEST(large_datagrams_are_lost), DEAR_STORY_TEST(false_acks),
         STORY_TEST(new_event_wakes),          STORY_TEST(first_burst_is_pushed),
     };
 

@@ -109,9 +109,9 @@ LONG_STORY(prune_knows_what_a_closed_shop_had, 2)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(prune_learns_what_peers_have),
-        STORY_TEST(prune_waits_for_answers_on_a_slow_line),
-        STORY_TEST(prune_knows_what_a_closed_shop_had),
+        DEAR_STORY_TEST(prune_learns_what_peers_have),
+        DEAR_STORY_TEST(prune_waits_for_answers_on_a_slow_line),
+        DEAR_STORY_TEST(prune_knows_what_a_closed_shop_had),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -290,12 +290,9 @@ LONG_STORY(one_way_out, 5)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_gone_under_traffic),
-        STORY_TEST(in_step_for_sixty_periods),
-        STORY_TEST(idle_behind_a_firewall),
-        STORY_TEST(one_way_out),
-        STORY_TEST(idle_after_outages),
-        STORY_TEST(gone_while_idle),
+        DEAR(test_gone_under_traffic, NULL, NULL), STORY_TEST(in_step_for_sixty_periods),
+        DEAR_STORY_TEST(idle_behind_a_firewall),   DEAR_STORY_TEST(one_way_out),
+        DEAR_STORY_TEST(idle_after_outages),       DEAR_STORY_TEST(gone_while_idle),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -226,9 +226,12 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_groups), cmocka_unit_test(test_last_group),
-        TEST(one_copy_each),           TEST(among_old_nodes),
-        TEST(relays_are_gone),         TEST(over_lossy_links),
+        cmocka_unit_test(test_groups),
+        cmocka_unit_test(test_last_group),
+        DEAR(test_one_copy_each, setup, story_teardown),
+        DEAR(test_among_old_nodes, setup, story_teardown),
+        DEAR(test_relays_are_gone, setup, story_teardown),
+        DEAR(test_over_lossy_links, setup, story_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -590,7 +590,7 @@ int main(void)
         STORY_TEST(view_says_when_it_is_complete),
         STORY_TEST(view_skips_renewals),
         STORY_TEST(renewed_value_is_not_reported_as_deleted),
-        STORY_TEST(long_ttl_lets_the_disk_rest),
+        DEAR_STORY_TEST(long_ttl_lets_the_disk_rest),
         STORY_TEST(server_that_was_away_keeps_its_fleet),
         STORY_TEST(expired_member_may_return),
         STORY_TEST(guest_of_an_idle_node_gets_its_whole_time),

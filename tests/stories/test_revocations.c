@@ -618,7 +618,7 @@ int main(int argc, char **argv)
         STORY_TEST(two_renewals_raise_alarm),
         STORY_TEST(left_node_reads_nothing_new),
         STORY_TEST(restored_node_is_told_that_it_has_left),
-        STORY_TEST(small_right),
+        DEAR_STORY_TEST(small_right),
         STORY_TEST(floor_with_made_up_authors),
         STORY_TEST(thief_after_the_wait),
     };

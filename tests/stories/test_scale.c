@@ -236,15 +236,15 @@ LONG_STORY(serving_many_authors, 1)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(more_authors_than_a_list_shows),
-        STORY_TEST(late_joiner),
+        DEAR_STORY_TEST(more_authors_than_a_list_shows),
+        DEAR_STORY_TEST(late_joiner),
         STORY_TEST(large_bodies_over_a_bad_network),
         STORY_TEST(slow_network),
         STORY_TEST(long_path),
         STORY_TEST(hub_from_the_start),
-        STORY_TEST(all_meet_at_once),
-        STORY_TEST(catching_up),
-        STORY_TEST(serving_many_authors),
+        DEAR_STORY_TEST(all_meet_at_once),
+        DEAR_STORY_TEST(catching_up),
+        DEAR_STORY_TEST(serving_many_authors),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -102,7 +102,8 @@ static void test_lying_neighbour_delays_a_transfer_by_little(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORY_TEST(lying_neighbour_delays_a_transfer_by_little)};
+    const struct CMUnitTest tests[] = {
+        DEAR_STORY_TEST(lying_neighbour_delays_a_transfer_by_little)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

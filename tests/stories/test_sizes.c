@@ -609,18 +609,18 @@ int main(int count, char **arguments)
         STORY_TEST(word_outlasts_a_slower_neighbour),
         STORY_TEST(idle_star),
         STORY_TEST(idle_behind_nats),
-        STORY_TEST(records_among_many),
+        DEAR_STORY_TEST(records_among_many),
         STORY_TEST(certificates_are_pushed),
         STORY_TEST(word_of_an_old_node),
         STORY_TEST(word_of_a_patient_node),
         STORY_TEST(word_of_an_unaware_node),
         STORY_TEST(quick_after_a_cut),
-        STORY_TEST(cut_is_told_among_former_members),
+        DEAR_STORY_TEST(cut_is_told_among_former_members),
         STORY_TEST(leaf_is_known_among_former_members),
         STORY_TEST(large_runs_from_many_peers),
-        STORY_TEST(life_of_a_mesh),
-        STORY_TEST(calm_under_loss),
-        STORY_TEST(quiet_in_layouts),
+        DEAR_STORY_TEST(life_of_a_mesh),
+        DEAR_STORY_TEST(calm_under_loss),
+        DEAR_STORY_TEST(quiet_in_layouts),
     };
 
     if (count > 1)

@@ -253,7 +253,7 @@ ONCE_ON_A_DISK(events_below_a_taken_floor)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(ten_times_the_events),
+        DEAR_STORY_TEST(ten_times_the_events),
         STORY_TEST(small_puts_under_a_far_seal),
         STORY_TEST(small_puts_replace_large_values),
         STORY_TEST(authors_with_large_events_at_the_floor),

@@ -248,9 +248,9 @@ SMALL_STORY(program_sees_its_peers_in_step_again, 5)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(forwarder_cannot_hold_an_event_back_on_adsl),
-        STORY_TEST(forwarder_cannot_hold_an_event_back_on_2g),
-        STORY_TEST(many_equal_shops_use_relays),
+        DEAR_STORY_TEST(forwarder_cannot_hold_an_event_back_on_adsl),
+        DEAR_STORY_TEST(forwarder_cannot_hold_an_event_back_on_2g),
+        DEAR_STORY_TEST(many_equal_shops_use_relays),
         STORY_TEST(writer_checks_one_peer_beside_forwarder_and_monitor),
         STORY_TEST(writer_dies_after_a_lost_push),
         STORY_TEST(program_sees_its_peers_in_step_again),

@@ -305,11 +305,11 @@ int main(void)
         STORY_TEST(events_gather_only_while_the_volume_has_room),
         STORY_TEST(full_volume_ends_the_gathering),
         STORY_TEST(both_ends_tell_of_a_writer_that_outruns_an_archive),
-        STORY_TEST(keep_waits_until_a_compaction_pays),
-        STORY_TEST(budget_counts_what_the_store_keeps),
-        STORY_TEST(limit_prunes_early_only_in_a_hurry_and_only_what_is_read),
-        STORY_TEST(limit_sees_a_hurry_within_one_period),
-        STORY_TEST(limit_frees_room_for_the_next_compaction),
+        DEAR_STORY_TEST(keep_waits_until_a_compaction_pays),
+        DEAR_STORY_TEST(budget_counts_what_the_store_keeps),
+        DEAR_STORY_TEST(limit_prunes_early_only_in_a_hurry_and_only_what_is_read),
+        DEAR_STORY_TEST(limit_sees_a_hurry_within_one_period),
+        DEAR_STORY_TEST(limit_frees_room_for_the_next_compaction),
         STORY_TEST(small_write_starts_no_count_of_all_keys),
     };
 

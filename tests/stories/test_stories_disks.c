@@ -1510,7 +1510,7 @@ int main(int argc, char **argv)
         STORY_TEST(full_copy_on_write),
         STORY_TEST(slow_disk),
         STORY_TEST(stalled_disk),
-        STORY_TEST(restart_storm),
+        DEAR_STORY_TEST(restart_storm),
         STORY_TEST(restored_backup),
         STORY_TEST(restored_machine),
         STORY_TEST(copied_over),

@@ -575,10 +575,12 @@ LONG_STORY(stock_counter, 3)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(add_against_remove), STORY_TEST(two_devices),       STORY_TEST(order_states),
-        STORY_TEST(three_versions),     STORY_TEST(put_twice),         STORY_TEST(stays_removed),
-        STORY_TEST(read_apart),         STORY_TEST(fifty_one_editors), STORY_TEST(two_users),
-        STORY_TEST(seen_at_restart),    STORY_TEST(seen_in_batch),     STORY_TEST(stock_counter),
+        STORY_TEST(add_against_remove), STORY_TEST(two_devices),
+        STORY_TEST(order_states),       STORY_TEST(three_versions),
+        STORY_TEST(put_twice),          STORY_TEST(stays_removed),
+        STORY_TEST(read_apart),         DEAR_STORY_TEST(fifty_one_editors),
+        STORY_TEST(two_users),          STORY_TEST(seen_at_restart),
+        STORY_TEST(seen_in_batch),      DEAR_STORY_TEST(stock_counter),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

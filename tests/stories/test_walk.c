@@ -334,7 +334,7 @@ static void test_any_sets(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_of_many),
+        DEAR(test_one_of_many, NULL, NULL),
         cmocka_unit_test(test_many_apart),
         cmocka_unit_test(test_any_sets),
     };

@@ -359,7 +359,7 @@ static void test_one_state_goes_on_twice(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_member_at_its_worst),
+        DEAR(test_one_member_at_its_worst, NULL, NULL),
         cmocka_unit_test(test_one_state_goes_on_twice),
     };
 

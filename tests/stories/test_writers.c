@@ -303,9 +303,9 @@ LONG_STORY(listings_agree_with_a_model, 3)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(more_writers_than_a_pull_names),
-        STORY_TEST(one_writer_is_rare),
-        STORY_TEST(listings_agree_with_a_model),
+        DEAR_STORY_TEST(more_writers_than_a_pull_names),
+        DEAR_STORY_TEST(one_writer_is_rare),
+        DEAR_STORY_TEST(listings_agree_with_a_model),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -196,7 +196,7 @@ static void test_year(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORY_TEST(year)};
+    const struct CMUnitTest tests[] = {DEAR_STORY_TEST(year)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
