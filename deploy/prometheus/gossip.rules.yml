@@ -177,7 +177,7 @@ groups:
         annotations:
           description: The clock of this node was ahead and was set back.
       - alert: GossipWarning
-        expr: gossip_warning{warning=~"clock|other-cluster|writes-wait"} == 1
+        expr: gossip_warning{warning=~"clock|other-cluster|store-max|writes-wait"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
