@@ -319,11 +319,6 @@ struct gossip_table_ops {
 
     /* Gives some free room back to the file system. Returns 1 if it can give more. FULL. */
     int (*shrink)(struct gossip_table *table);
-
-    /* How many more bytes the store's volume has for it; UINT64_MAX if that is not known. May be
-     * NULL. Then a patient pruner (retention.h) learns of the volume's size only when it is full.
-     */
-    uint64_t (*available)(struct gossip_table *table);
 };
 
 /* An implementation embeds this, and passes it as gossip_options.table. */

@@ -229,6 +229,8 @@ bool lacks_is_outrun(const struct gossip_node *node, const struct peer *peer)
         return false;
     if (gossip_vclock_covers_dot(&holdings->clock, excess.author, excess.seq))
         return false;
+    if (lacks_judge_theirs(node, peer) == GOSSIP_PROGRESS_STUCK)
+        return false; /* A budget only slows a peer down, so this has another cause. */
     /* A peer with a floor may only have taken it when it joined. Then it soon falls behind. */
     return (holdings->has_receipt && (holdings->flags & RECEIPT_HAS_FLOOR) == 0) ||
            lacks_judge_theirs(node, peer) >= GOSSIP_PROGRESS_BEHIND;

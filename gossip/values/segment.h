@@ -29,8 +29,11 @@ enum {
     SPACE_KEPT = 8,        /* The excerpts of kept events, by place. The second side is 9. */
     /* The links that those excerpts share, by author and seal. The second side is 11. */
     SPACE_LINKS = 10,
-    SPACE_ARRIVALS = 12,   /* When events have arrived. */
-    SPACE_TTL = 13,        /* By time: when to look at a value that expires. */
+    SPACE_ARRIVALS = 12, /* When events have arrived. */
+    SPACE_TTL = 13,      /* By time: when to look at a value that expires. */
+    /* Nothing is saved here. A scan may show one entry, whose value of 8 bytes tells how many more
+     * bytes the store's volume has. Programs copy a table's functions, so those cannot grow. */
+    SPACE_VOLUME = 14,
     SPACE_REFERENCES = 20, /* A second copy of each reference, by index, for a recovery. */
     SPACE_RECOVERY = 32,   /* Up to 63. Empty, except during a recovery. */
 };

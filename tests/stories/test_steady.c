@@ -221,6 +221,37 @@ static void first_slices_keep_pace_and_fill_no_store(struct story *story)
     story_end(story);
 }
 
+static void slices_take_no_history_without_writes(struct story *story)
+{
+    enum { MANY_KEYS = 2700 };
+    uint64_t passed;
+
+    begin_steady(story, "store-max = 8MiB\nkeep = 30d\n");
+    while (node_of(WRITER)->floor.marks.passed == 0)
+        write_some(AT_ONCE, MANY_KEYS, 200, 500);
+    world_run(world, STORY_MINUTE_MS);
+    passed = node_of(WRITER)->floor.marks.passed;
+    assert_in_range(passed, 1, 10 * AT_ONCE);
+    for (unsigned i = 0; i < 20; i++) {
+        story_tells(world, WRITER, "alone");
+        world_run(world, 10 * STORY_SECOND_MS);
+    }
+    assert_in_range(node_of(WRITER)->floor.marks.passed - passed, 0, 10 * AT_ONCE);
+    story_end(story);
+}
+
+static void large_values_are_counted_at_once(struct story *story)
+{
+    begin_steady(story, "store-max = 4MiB\n");
+    for (uint64_t batch = 1; batch <= 2; batch++) {
+        for (unsigned i = 0; i < 12; i++)
+            write_key(written, 60000, 0);
+        world_run(world, 100);
+        assert_true(room_of(WRITER).values >= batch * 12 * 60000);
+    }
+    story_end(story);
+}
+
 static void events_gather_only_while_the_volume_has_room(struct story *story)
 {
     enum { ROOMY, SMALL, TINY, CASES, LARGE_KEYS = 800 };
@@ -241,16 +272,26 @@ static void events_gather_only_while_the_volume_has_room(struct story *story)
     }
 }
 
-/* Other files fill the volume at once, when many events have gathered. The table is that of a
- * program from before available(), so only the failed saves tell. */
+static const struct gossip_table_ops *usual_ops;
+
+static int scan_without_volume(struct gossip_table *table, uint32_t space, const uint8_t *from,
+                               size_t from_size, gossip_entry_visit *visit, void *context)
+{
+    return space == SPACE_VOLUME ? 0
+                                 : usual_ops->scan(table, space, from, from_size, visit, context);
+}
+
+/* Other files fill the volume at once, when many events have gathered. The table is a program's
+ * own, so only the failed saves tell. */
 static void full_volume_ends_the_gathering(struct story *story)
 {
     static struct gossip_table_ops earlier;
     uint64_t refused;
 
     begin_steady(story, "keep = 100\n");
-    earlier = *node_of(WRITER)->floor.table->ops;
-    earlier.size = offsetof(struct gossip_table_ops, available);
+    usual_ops = node_of(WRITER)->floor.table->ops;
+    earlier = *usual_ops;
+    earlier.scan = scan_without_volume;
     node_of(WRITER)->floor.table->ops = &earlier;
     while (written < 5 * (uint64_t)KEYS || count_stored(WRITER) < 3 * (uint64_t)KEYS)
         write_some(AT_ONCE, KEYS, 3000, STORY_SECOND_MS);
@@ -260,6 +301,11 @@ static void full_volume_ends_the_gathering(struct story *story)
     write_some(3000, KEYS, 3000, STORY_SECOND_MS);
     assert_int_equal(count_refused(), refused);
     story_end(story);
+}
+
+static bool writer_has_no_excuse(struct world *told)
+{
+    return host_find_outrun(world_gossip(told, WRITER)) == NULL;
 }
 
 static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *story)
@@ -279,7 +325,15 @@ static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *sto
             assert_int_equal(host_outruns_budget(world_gossip(world, WRITER)), why == HOLDS_BACK);
         assert_int_equal(host_find_above_budget(world_gossip(world, ARCHIVE), true) != NULL,
                          why == OTHERS_BUILD_ON_IT);
-        assert_true(world_run_until(world, story_in_step, 10 * (uint64_t)STORY_MINUTE_MS));
+        if (why == HOLDS_BACK) {
+            /* The archive now takes nothing at all, which no budget explains. */
+            world_fail_saves(world, ARCHIVE, GOSSIP_ERR_FULL);
+            write_some(AT_ONCE, 20, 20, STORY_SECOND_MS);
+            assert_true(
+                world_run_until(world, writer_has_no_excuse, 5 * (uint64_t)STORY_MINUTE_MS));
+            world_fail_saves(world, ARCHIVE, GOSSIP_OK);
+        }
+        assert_true(world_run_until(world, story_in_step, STORY_HOUR_MS));
         assert_false(host_outruns_budget(world_gossip(world, WRITER)));
         story_end(story);
     }
@@ -287,6 +341,8 @@ static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *sto
 
 GUARD(lasting_values_count_with_their_links, WORLD_SQLITE)
 GUARD(first_slices_keep_pace_and_fill_no_store, WORLD_SQLITE)
+GUARD(slices_take_no_history_without_writes, WORLD_SQLITE)
+GUARD(large_values_are_counted_at_once, WORLD_SQLITE)
 GUARD(events_gather_only_while_the_volume_has_room, WORLD_SQLITE)
 GUARD(full_volume_ends_the_gathering, WORLD_SQLITE)
 GUARD(both_ends_tell_of_a_writer_that_outruns_an_archive, WORLD_SQLITE)
@@ -302,6 +358,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY_TEST(lasting_values_count_with_their_links),
         STORY_TEST(first_slices_keep_pace_and_fill_no_store),
+        DEAR_STORY_TEST(slices_take_no_history_without_writes),
+        STORY_TEST(large_values_are_counted_at_once),
         STORY_TEST(events_gather_only_while_the_volume_has_room),
         STORY_TEST(full_volume_ends_the_gathering),
         STORY_TEST(both_ends_tell_of_a_writer_that_outruns_an_archive),

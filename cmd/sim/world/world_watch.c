@@ -439,11 +439,6 @@ static int watched_table_shrink(struct gossip_table *table)
     return inner_table(table)->ops->shrink(inner_table(table));
 }
 
-static uint64_t watched_table_available(struct gossip_table *table)
-{
-    return inner_table(table)->ops->available(inner_table(table));
-}
-
 const struct gossip_table_ops world_limited_table_ops = {
     .size = sizeof(struct gossip_table_ops),
     .save = watched_table_save,
@@ -453,7 +448,6 @@ const struct gossip_table_ops world_limited_table_ops = {
     .limit = watched_table_limit,
     .need = watched_table_need,
     .shrink = watched_table_shrink,
-    .available = watched_table_available,
 };
 
 /* Notes that node knows where other is: it sends boxes only to nodes that it has met. It has stored

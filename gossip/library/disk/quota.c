@@ -411,21 +411,25 @@ static int run_early(struct gossip *gossip, struct gossip_usage *usage, uint64_t
     return more;
 }
 
-/* Whether slices only keep pace with busy writers, since the store is still below its level. */
+/* Whether slices only keep pace with the writers, since the store is still below its level. */
 static bool is_paced(const struct gossip *gossip, const struct gossip_usage *usage)
 {
     if (usage->used <= prunes_at(gossip, usage) || usage->used > level_of(gossip, usage))
         return false;
-    return gossip->node->now_ms - gossip->node->floor.seen_ms <= EARLY_PAUSE_MS;
+    return !reclaimable_has_work(gossip->node);
 }
 
 static int run_forced(struct gossip *gossip, struct gossip_usage *usage, uint64_t arrivals,
                       bool has_early_work, uint64_t end_ms)
 {
-    const struct quota *quota = &gossip->room.quota;
+    struct quota *quota = &gossip->room.quota;
     uint64_t goal = quota->pruned + SLICE_PACE * arrivals;
     int error = GOSSIP_OK;
 
+    /* A slice takes many events, so it pays for the next writes too. */
+    if (is_paced(gossip, usage))
+        goal = least(goal, quota->paced_until + SLICE_PACE * arrivals);
+    quota->paced_until = goal;
     for (unsigned i = 0; error >= 0 && i < SLICES_MAX && has_slice(gossip, usage); i++) {
         if (has_early_work && may_be_patient(gossip) && quota_is_compacting(gossip))
             break; /* A slice would discard the compaction's work. */

@@ -17,6 +17,7 @@
  *            state (is_quick), and only while its compactions pay (not is_late).
  *   paced    The store would reach the level by what its first slices add to it. So for each new
  *            event, the node prunes three of the oldest, whatever the program wanted to keep.
+ *            Without new events it prunes nothing.
  *   forced   The store is above the level, and the node prunes such slices as fast as it can. For a
  *            while it still waits for exports and for peers that take its floor, and then no longer
  *            (is_impatient).
@@ -55,6 +56,7 @@ struct quota {
     uint64_t streams_from;         /* As host_note_streams() has told; 0: it has not. */
 
     /* Paced and forced pruning. */
+    uint64_t paced_until; /* Paced slices go on until pruned has reached this. */
     bool is_impatient;
     enum gossip_kept kept; /* Why it has last stopped. */
     uint64_t wait_ms;      /* Publications wait for room until then. */

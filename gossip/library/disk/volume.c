@@ -2,6 +2,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
+#include "gossip/values/segment.h"
 
 enum {
     MIB = 1 << 20,
@@ -21,6 +22,15 @@ void volume_note_full(struct gossip *gossip)
     volume->full_ms = gossip->node->now_ms + FULL_MS;
 }
 
+static int note_available(void *context, const struct gossip_entry *entry)
+{
+    uint64_t *available = context;
+
+    if (entry->value_size == 8)
+        *available = least(*available, get_fixed(entry->value, 8));
+    return 1;
+}
+
 /* By how much the store's content can still grow. */
 static uint64_t room_left(const struct gossip *gossip, const struct gossip_usage *usage)
 {
@@ -28,9 +38,8 @@ static uint64_t room_left(const struct gossip *gossip, const struct gossip_usage
     struct gossip_table *table = gossip->node->floor.table;
     uint64_t available = UINT64_MAX / 2;
 
-    if (table->ops->size > offsetof(struct gossip_table_ops, available) &&
-        table->ops->available != NULL)
-        available = least(available, table->ops->available(table));
+    /* If the scan fails, so will the next save, which reports why. */
+    (void)table->ops->scan(table, SPACE_VOLUME, (const uint8_t *)"", 0, note_available, &available);
     if (volume->full_ms > gossip->node->now_ms)
         available = least(available, volume->full_files - least(volume->full_files, usage->files));
     return available + usage->free;
@@ -40,7 +49,7 @@ static uint64_t room_left(const struct gossip *gossip, const struct gossip_usage
 static uint64_t room_needed(const struct volume *volume, const struct gossip_usage *usage,
                             uint64_t values)
 {
-    return values / 2 * 3 + 2 * volume->growth + usage->used / 8 + MARGIN_BYTES;
+    return values / 2 * 3 + 2 * volume->growth + usage->used / 4 + MARGIN_BYTES;
 }
 
 int volume_work(struct gossip *gossip, const struct room_look *look)

@@ -23,7 +23,7 @@ struct volume {
     uint64_t used;     /* The store's size a period ago, */
     uint64_t growth;   /* and by how much it has lately grown in a period. */
     /* The disk was full when the files had this size, and we believe that until full_ms. A user's
-     * quota shows in no other way, nor does the room of a table without available(). */
+     * quota shows in no other way, nor does the room of a table that shows no SPACE_VOLUME. */
     uint64_t full_files;
     uint64_t full_ms;
 };
