@@ -269,7 +269,7 @@ static enum exit_code join_again(struct new_node *node, const char *path)
 
 static enum exit_code run_join(struct command_line *line)
 {
-    struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS, .tries_url = true};
+    struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS};
     struct new_node node = {.verb = "join", .guest = &guest};
     enum exit_code code;
 
@@ -292,6 +292,8 @@ static enum exit_code run_join(struct command_line *line)
     if (code == EXIT_OK)
         code = tell(&node, line->json);
     new_node_clear(&node);
+    if (code == EXIT_OK)
+        guest_try_url(&guest);
     gossip_wipe(&guest.line, sizeof(guest.line));
     return code;
 }

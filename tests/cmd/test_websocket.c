@@ -140,12 +140,23 @@ static void test_a_refused_password_is_tried_rarely(void **state)
 
     (void)state;
     for (uint64_t ms = 0; ms < (uint64_t)QUARTERS * QUARTER_MS; ms += 500) {
-        if (logins_may_try(&logins, 1 + ms)) {
-            logins_note_refusal(&logins, 1 + ms);
+        if (logins_may_try(&logins, false, 1 + ms)) {
+            logins_note_refusal(&logins, true, 1 + ms);
             refusals++;
         }
         assert_in_range(refusals, 1 + ms / QUARTER_MS, 3 + ms / QUARTER_MS);
     }
+}
+
+static void test_a_slow_call_holds_others_back_briefly(void **state)
+{
+    struct logins logins = {.trying = 1, .tried_ms = 1000};
+
+    (void)state;
+    assert_true(logins_must_wait(&logins, 2000));
+    assert_false(logins_must_wait(&logins, 3000));
+    logins.trying = 3; /* All of them may still be refused. */
+    assert_true(logins_must_wait(&logins, 3000));
 }
 
 static void test_who_has_an_account_at_the_proxy(void **state)
@@ -181,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_upgrade),
         cmocka_unit_test(test_frames),
         cmocka_unit_test(test_a_refused_password_is_tried_rarely),
+        cmocka_unit_test(test_a_slow_call_holds_others_back_briefly),
         cmocka_unit_test(test_who_has_an_account_at_the_proxy),
     };
 

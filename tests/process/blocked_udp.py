@@ -40,9 +40,9 @@ async def main():
         await asyncio.Future()
 asyncio.run(main())
 """
-# An office's proxy, which also offers Kerberos. It takes the login in a file, and notes each wrong one.
+# An office's proxy. It offers Kerberos and what else it is told, takes the login in a file by Basic, and notes each wrong one.
 OFFICE = r"""
-import base64, pathlib, select, socket, socketserver, sys
+import base64, pathlib, re, select, socket, socketserver, sys
 class Proxy(socketserver.StreamRequestHandler):
     def handle(self):
         while head := b"".join(iter(self.rfile.readline, b"\r\n")) if self.rfile.peek() else None:
@@ -52,10 +52,20 @@ class Proxy(socketserver.StreamRequestHandler):
                 while data := (end := select.select([hub, self.request], [], [])[0][0]).recv(65536):
                     (self.request if end is hub else hub).sendall(data)
                 return
-            print("office:", "failed login" if b"Proxy-Authorization: Basic" in head else "no login", flush=True)
-            self.wfile.write(b"HTTP/1.1 407 No\r\nProxy-Authenticate: Negotiate\r\nProxy-Authenticate: Basic realm=x\r\n"
-                             b"Content-Length: 0\r\n\r\n")
+            print("office:", "failed login" if re.search(b"Authorization: (Basic|Digest)", head) else "no login", flush=True)
+            self.wfile.write(b"HTTP/1.1 407 No\r\nProxy-Authenticate: Negotiate\r\nProxy-Authenticate: Basic realm=x\r\n" +
+                             b"".join(b"Proxy-Authenticate: %s\r\n" % more.encode() for more in sys.argv[2:]) + b"Content-Length: 0\r\n\r\n")
 socketserver.ThreadingTCPServer(("", 3128), Proxy).serve_forever()
+"""
+SOCKS = r"""
+import socket
+server = socket.create_server(("", 1080))
+while True:
+    with server.accept()[0] as caller:
+        if 2 in caller.recv(99)[2:]:
+            caller.sendall(b"\5\2")
+            print("socks: failed login", caller.recv(99)[:1], flush=True)
+            caller.sendall(b"\1\1")
 """
 IDLERS = """
 import socket, time
@@ -210,6 +220,33 @@ def old_password_locks_no_account(site):
                             laptop.gossip("status", "--exit-code", check=False).stderr), "the verdict names the URL")
 
 
+def right_password_is_never_held_back(site):
+    hub, laptop, env = prepare(site)
+    start_nginx(hub)
+    hub.drop(UDP, "iifname laptop tcp dport 443")
+    Path(site.place, "login").write_text("ann:right")
+    hub.spawn(sys.executable, "-c", OFFICE, f"{site.place}/login", 'Digest realm="x", nonce="1"')
+    listens(hub, 3128)
+    env["https_proxy"] = f"http://ann:right@{HUB}:3128"
+    join(hub, laptop, env)
+    assert hub.log().count("failed login") == 1  # By Digest.
+    hub.drop(UDP, "tcp dport 443")
+    laptop.start(env=env)
+    until(lambda: "the proxy gets no answer" in laptop.gossip("status").stdout, "a call has timed out")
+    hub.drop(UDP, "iifname laptop tcp dport 443")
+    assert await_state(laptop, "in-use") < 45 and hub.log().count("failed login") == 2
+    hub.gossip("stop")
+    until(lambda: "hub has stopped" in laptop.gossip("status").stdout, "the verdict names the cause behind the URL")
+
+
+def socks_password_is_tried_once(site):
+    hub, laptop, env = prepare(site)
+    hub.spawn(sys.executable, "-c", SOCKS)
+    listens(hub, 1080)
+    join(hub, laptop, {**env, "https_proxy": f"socks5h://ann:old@{HUB}:1080"}, check=False)
+    assert hub.log().count("failed login") == 1
+
+
 def wrong_url_is_found_at_home(site):
     hub, laptop, env = prepare(site, f"wss://{HUB}/mistyped")
     start_nginx(hub)
@@ -222,6 +259,12 @@ def wrong_url_is_found_at_home(site):
     laptop.kill()
     laptop.start("--join", f"wss://{HUB}/mistyped", env=env)
     await_state(laptop, "failing")
+    hub.kill()
+    hub.start(*hub.options[:-1], URL)
+    line = hub.gossip("invite").stdout.strip()
+    laptop.directory += "2"
+    said = laptop.gossip("join", "--name", "other", line, env=env).stderr
+    assert said == "" or re.search("has not answered in|no answer by UDP yet", said), said  # These take a busy machine.
 
 
 def hubs_share_a_url(site):
@@ -273,7 +316,8 @@ def others_speak_our_frames(site):
     for turn in range(4):
         laptop.start(env=env)
         exchange(hub, laptop, str(turn))
-        assert 1 <= ways(hub)["members"] <= 2, ways(hub)
+        until(lambda: ways(hub)["members"] > 0, "the hub has looked who the caller is")
+        assert ways(hub)["members"] <= 2, ways(hub)
         laptop.kill()
     laptop.start(env=env)
     exchange(hub, laptop, "last")
@@ -332,6 +376,7 @@ class WebSocketTest(unittest.TestCase):
             (laptop_joins, start_nginx), (laptop_joins, start_caddy), (office_has_a_proxy,), (earlier_member_changes_ways,),
             (join_names_the_url,), (second_name_leads_back_to_udp,), (others_speak_our_frames,),
             (old_password_locks_no_account,), (wrong_url_is_found_at_home,), (hubs_share_a_url,),
+            (right_password_is_never_held_back,), (socks_password_is_tried_once,),
             (nothing_acknowledged_is_lost, random.randrange(10**9))])
 
     @unittest.skipIf("GOSSIP_TEST_FEW" in os.environ, "it takes minutes")

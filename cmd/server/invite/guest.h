@@ -6,6 +6,7 @@
 
 #include "cmd/client/directory.h"
 #include "cmd/server/invite/datagrams.h"
+#include "cmd/server/websocket/proxy.h"
 
 enum { GUEST_TIMEOUT_MS = 10000 };
 
@@ -22,8 +23,8 @@ struct guest {
     bool may_rename; /* Nobody has chosen the name. If a member has it, try NAME-2, NAME-3 ... */
     char numbered[GOSSIP_NAME_MAX + 1];
     uint32_t timeout_ms;
-    bool tries_url; /* Call the invitation's URL even if UDP answers, and warn if that fails. */
-    uint64_t refused_ms; /* As in struct logins. It lasts while several names are tried. */
+    bool has_called_url;                  /* Is set if the invitation's URL has answered. */
+    struct logins logins;                 /* They last while several names are tried. */
     char answered[INVITE_ADDRESSES_SIZE]; /* Is set to the address at which the inviter is. */
 };
 
@@ -32,6 +33,10 @@ struct guest {
  * same one. Call guest_forget_key() after the identity is saved. */
 int guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
 void guest_forget_key(const struct directory *directory);
+
+/* After guest_ask() has got through by UDP: calls the invitation's URL once, if it has one. Warns
+ * if that fails, while the user can still mend it at home. Takes at most three seconds. */
+void guest_try_url(const struct guest *guest);
 
 /* Save the inviter's key and addresses (store/inviter_file.h); and an identity in place of the
  * node's own, after which the next key is forgotten. Both print an error: for the second it begins

@@ -15,6 +15,7 @@ struct call;
 enum call_flag {
     CALL_IS_INVITED = 1,  /* Link-local addresses are refused. */
     CALL_NO_PASSWORD = 2, /* A proxy gets a ticket of Kerberos at most. */
+    CALL_BASIC = 4,       /* It gets the password as curl sends it, and by no safer scheme. */
 };
 
 /* Begins to connect, and writes to the eventfd wake when that has ended. Returns NULL, and the
@@ -28,8 +29,10 @@ bool call_is_ready(const struct call *call);
  * never has a proxy's password. */
 int call_finish(struct call *call, char ret_trouble[CALL_TROUBLE_SIZE]);
 
-/* After call_finish(): whether a proxy has refused the login. */
+/* After call_finish(): whether a proxy has refused the login, and whether it has offered both Basic
+ * and a safer scheme for the password. */
 bool call_was_refused(const struct call *call);
+bool call_had_choice(const struct call *call);
 
 /* As send() and recv() on a socket that does not block. After EAGAIN, the next send must begin with
  * the same bytes at the same place. TLS holds bytes that poll() does not see. They raise no

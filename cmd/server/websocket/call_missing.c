@@ -34,6 +34,11 @@ bool call_was_refused(const struct call *call)
     return call_is_ready(call);
 }
 
+bool call_had_choice(const struct call *call)
+{
+    return call_is_ready(call);
+}
+
 int call_finish(struct call *call, char ret_trouble[CALL_TROUBLE_SIZE])
 {
     (void)call;

@@ -5,7 +5,12 @@
 
 #include "gossip/base/least.h"
 
-enum { REFUSALS_MAX = 3, APART_MS = 60000, FORGIVEN_MS = 15 * 60000 };
+enum {
+    REFUSALS_MAX = 3,
+    APART_MS = 60000,
+    FORGIVEN_MS = 15 * 60000,
+    VERDICT_MS = 2000, /* A call that takes longer probably waits for its hub. */
+};
 
 static bool is_secure(const char *url)
 {
@@ -51,15 +56,30 @@ bool proxy_has_user(const char *url)
     return user && strchr(user, '@') && *user != ':' && *user != '@';
 }
 
-bool logins_may_try(const struct logins *logins, uint64_t now_ms)
+static uint64_t count_left(const struct logins *logins, uint64_t now_ms)
 {
-    if (logins->refused_ms != 0 && now_ms < logins->refused_ms + APART_MS)
-        return false;
-    return logins->forgiven_ms <= now_ms + (uint64_t)(REFUSALS_MAX - 1) * FORGIVEN_MS;
+    uint64_t owed_ms = logins->forgiven_ms - least(logins->forgiven_ms, now_ms);
+
+    return REFUSALS_MAX - least((owed_ms + FORGIVEN_MS - 1) / FORGIVEN_MS, REFUSALS_MAX);
 }
 
-void logins_note_refusal(struct logins *logins, uint64_t now_ms)
+bool logins_may_try(const struct logins *logins, bool is_guest, uint64_t now_ms)
 {
+    if (logins->refusals == 0 || (logins->refusals == 1 && logins->uses_basic))
+        return true;
+    return !is_guest && now_ms >= logins->refused_ms + APART_MS && count_left(logins, now_ms) > 0;
+}
+
+bool logins_must_wait(const struct logins *logins, uint64_t now_ms)
+{
+    return logins->trying > 0 &&
+           (now_ms < logins->tried_ms + VERDICT_MS || logins->trying >= count_left(logins, now_ms));
+}
+
+void logins_note_refusal(struct logins *logins, bool had_choice, uint64_t now_ms)
+{
+    logins->refusals++;
     logins->refused_ms = now_ms;
     logins->forgiven_ms = most(logins->forgiven_ms, now_ms) + FORGIVEN_MS;
+    logins->uses_basic = had_choice && !logins->uses_basic;
 }
