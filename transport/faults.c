@@ -11,6 +11,7 @@
 #include "gossip/gossip.h"
 #include "gossip/base/random.h"
 #include "gossip/format/datagram.h"
+#include "transport/address.h"
 #include "transport/virtual_flights.h"
 
 enum { BATCH_MAX = 64, CHANCES = 1000000 };
@@ -19,10 +20,12 @@ enum { BATCH_MAX = 64, CHANCES = 1000000 };
 static const struct gossip_address nobody;
 
 /* A node that gets no answer tries a spare port (spares.h). A fault that names a port follows it
- * there. The boot id tells it from other nodes at that IP address. */
+ * there. Its id tells it from other nodes at that IP address. */
 struct target {
-    uint64_t boot_id;    /* Of the node that was last heard at the named port; 0: none was. */
-    uint16_t spare_port; /* Another port at which that node was last heard; 0: none. */
+    bool is_known;
+    uint8_t node[GOSSIP_ID_SIZE]; /* Of the node that was last at the named port. */
+    uint16_t spare_port;          /* Another port at which that node was last heard; 0: none. */
+    bool has_neighbour;           /* Some node has been at another port. */
 };
 
 struct faults_transport {
@@ -70,29 +73,45 @@ static bool is_peer(const struct fault *fault, const struct target *target,
                                        target->spare_port == address->port));
 }
 
-/* Learns from an incoming datagram which ports the targets of the faults use. */
-static void follow_targets(struct faults_transport *faults, const struct gossip_datagram *datagram)
+static bool names_port_at(const struct fault *fault, const struct gossip_address *address)
 {
-    uint16_t port = datagram->address.port;
-    uint64_t boot_id = 0;
+    return !fault->is_any_peer && fault->peer.port != 0 && has_ip(fault, address);
+}
+
+void faults_note_node(struct gossip_transport *transport, const struct gossip_address *address,
+                      const uint8_t node[GOSSIP_ID_SIZE])
+{
+    struct faults_transport *faults = faults_of(transport);
 
     for (size_t i = 0; i < faults->count; i++) {
-        const struct fault *fault = &faults->faults[i];
         struct target *target = &faults->targets[i];
+        bool is_target = target->is_known && memcmp(target->node, node, GOSSIP_ID_SIZE) == 0;
 
-        if (fault->is_any_peer || fault->peer.port == 0 || !has_ip(fault, &datagram->address))
+        if (!names_port_at(&faults->faults[i], address))
             continue;
-        if (boot_id == 0)
-            boot_id = datagram_boot_id(datagram->data, datagram->size, &faults->arena);
-        if (boot_id == 0)
-            return;
-        if (port == fault->peer.port)
-            target->boot_id = boot_id;
-        else if (boot_id == target->boot_id)
-            target->spare_port = port;
-        else if (port == target->spare_port)
-            target->spare_port = 0;
+        if (address->port == faults->faults[i].peer.port) {
+            *target =
+                (struct target){.is_known = true, .spare_port = is_target ? target->spare_port : 0};
+            memcpy(target->node, node, GOSSIP_ID_SIZE);
+        } else if (is_target) {
+            target->spare_port = address->port;
+        } else {
+            target->spare_port = address->port == target->spare_port ? 0 : target->spare_port;
+            target->has_neighbour = true;
+        }
     }
+}
+
+static void note_sender(struct faults_transport *faults, const struct gossip_datagram *datagram)
+{
+    uint8_t node[GOSSIP_ID_SIZE];
+    size_t i = 0;
+
+    while (i < faults->count && !names_port_at(&faults->faults[i], &datagram->address))
+        i++;
+    if (i < faults->count && datagram_sender(gossip_crypto_sodium(), datagram->data, datagram->size,
+                                             &faults->arena, node))
+        faults_note_node(&faults->base, &datagram->address, node);
 }
 
 /* Returns the first fault that applies to a datagram, or NULL. */
@@ -242,7 +261,7 @@ static int faults_receive(struct gossip_transport *transport, struct gossip_data
         for (int i = 0; i < count; i++) {
             struct gossip_datagram datagram = ret_datagrams[before + (size_t)i];
 
-            follow_targets(faults, &datagram);
+            note_sender(faults, &datagram);
             if (passes(faults, &datagram, false))
                 ret_datagrams[shown++] = datagram;
         }
@@ -378,5 +397,11 @@ void faults_set(struct gossip_transport *transport, const struct fault *given, s
 
 void faults_stats(const struct gossip_transport *transport, struct faults_stats *ret_stats)
 {
-    *ret_stats = faults_of(transport)->stats;
+    const struct faults_transport *faults = faults_of(transport);
+
+    *ret_stats = faults->stats;
+    /* No node has spare ports on loopback. */
+    for (size_t i = 0; i < faults->count; i++)
+        ret_stats->unmatched += !faults->targets[i].is_known && faults->targets[i].has_neighbour &&
+                                !address_is_loopback(&faults->faults[i].peer);
 }

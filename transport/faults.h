@@ -6,6 +6,7 @@
 #ifndef TRANSPORT_FAULTS_H
 #define TRANSPORT_FAULTS_H
 
+#include "gossip/gossip.h"
 #include "gossip/transport.h"
 
 #include <stdbool.h>
@@ -38,6 +39,9 @@ struct faults_stats {
     uint64_t duplicated;
     uint64_t delayed;
     uint64_t overflowed; /* Lost: too many were delayed, or memory ran out. */
+    /* Present faults that name a port at which no node is known, while one is at another port of
+     * that address. It may be the one that was meant. */
+    uint64_t unmatched;
 };
 
 /* Puts a transport around inner. Closing *ret_transport closes inner too. time is lent until then.
@@ -48,6 +52,11 @@ int faults_open(struct gossip_transport *inner, struct gossip_time *time,
 /* Replaces all faults by a copy of these. If several match a datagram, the first one applies. At
  * most FAULTS_MAX, asserted. */
 void faults_set(struct gossip_transport *transport, const struct fault *faults, size_t count);
+
+/* Call this after faults_set() for each member whose address is known. Otherwise a fault learns who
+ * is at its port only from the next datagram, and one from a spare port may come first. */
+void faults_note_node(struct gossip_transport *transport, const struct gossip_address *address,
+                      const uint8_t node[GOSSIP_ID_SIZE]);
 
 void faults_stats(const struct gossip_transport *transport, struct faults_stats *ret_stats);
 

@@ -72,6 +72,8 @@ void json_faults(size_t count, const struct faults_stats *stats, struct text *re
     json_put_number(ret_text, "duplicated", stats->duplicated);
     json_put_number(ret_text, "delayed", stats->delayed);
     json_put_number(ret_text, "overflowed", stats->overflowed);
+    if (stats->unmatched > 0)
+        json_put_number(ret_text, "unmatched", stats->unmatched);
     json_close(ret_text);
 }
 

@@ -268,24 +268,29 @@ void box_header_read(const uint8_t *data, struct box_header *ret_header)
     ret_header->counter = get_fixed(data + 48, 8);
 }
 
-uint64_t datagram_boot_id(const uint8_t *data, size_t size, struct wire_arena *arena)
+bool datagram_sender(const struct gossip_crypto *crypto, const uint8_t *data, size_t size,
+                     struct wire_arena *arena, uint8_t ret_node[GOSSIP_ID_SIZE])
 {
+    struct certificate certificate;
     enum datagram_kind kind;
     struct box_header header;
     struct wire_hello hello;
     size_t body_size;
 
     if (datagram_kind(data, size, &kind) != GOSSIP_DATAGRAM_ACCEPTED || kind == DATAGRAM_UPDATE)
-        return 0;
+        return false;
     if (kind == DATAGRAM_BOX) {
         box_header_read(data, &header);
-        return header.boot_id;
+        memcpy(ret_node, header.sender, GOSSIP_ID_SIZE);
+        return true;
     }
     body_size = (size_t)get_fixed(data + BODY_SIZE_OFFSET, 2);
     if (body_size > size - BODY_OFFSET ||
-        !wire_decode_hello(arena, data + BODY_OFFSET, body_size, &hello))
-        return 0;
-    return hello.boot_id;
+        !wire_decode_hello(arena, data + BODY_OFFSET, body_size, &hello) ||
+        !certificate_read(crypto, hello.certificate.data, hello.certificate.size, &certificate))
+        return false;
+    memcpy(ret_node, certificate.node, GOSSIP_ID_SIZE);
+    return true;
 }
 
 size_t box_open(const struct gossip_crypto *crypto, const uint8_t key[32], const uint8_t *data,

@@ -74,9 +74,10 @@ enum gossip_verdict greeting_open(const struct gossip_crypto *crypto,
                                   enum datagram_kind kind, const uint8_t *data, size_t size,
                                   struct wire_arena *arena, struct greeting *ret_greeting);
 
-/* Returns the boot id that a hello, welcome or box claims for its sender; 0 for other bytes. It
+/* Reads the node id that a hello, welcome or box claims for its sender; false for other bytes. It
  * needs no key, and so proves nothing. */
-uint64_t datagram_boot_id(const uint8_t *data, size_t size, struct wire_arena *arena);
+bool datagram_sender(const struct gossip_crypto *crypto, const uint8_t *data, size_t size,
+                     struct wire_arena *arena, uint8_t ret_node[GOSSIP_ID_SIZE]);
 
 /* Whether key has signed a greeting. receiver is the node id that a welcome is for; NULL for a
  * hello. */

@@ -19,8 +19,7 @@ enum { QUEUE_MAX = 8192, MANY = 5000, SEED = 7 };
 struct packet {
     struct gossip_address peer;
     uint8_t number;
-    uint8_t
-        boot_id; /* Not 0: it arrives as a box with this boot id, and number is its last byte. */
+    uint8_t node; /* Not 0: it arrives as a box of this node, and number is its last byte. */
 };
 
 /* What is to be received, and what was sent. */
@@ -68,10 +67,10 @@ static int script_receive(struct gossip_transport *transport, struct gossip_data
     assert_true(capacity > 0);
     if (script->in_first == script->in_count)
         return 0;
-    if (packet->boot_id != 0)
+    if (packet->node != 0)
         size = box_write(gossip_crypto_sodium(), zeros,
-                         &(struct box_header){zeros, zeros, packet->boot_id, 1}, zeros, zeros, 1,
-                         script->lent);
+                         &(struct box_header){zeros, (uint8_t[GOSSIP_ID_SIZE]){packet->node}, 1, 1},
+                         zeros, zeros, 1, script->lent);
     script->lent[size - 1] = packet->number;
     script->in_first++;
     ret_datagrams[0] = (struct gossip_datagram){packet->peer, script->lent, size};
@@ -154,11 +153,10 @@ static struct gossip_address peer(const char *text)
     return address;
 }
 
-static void box_arrives(struct world *world, const char *from, unsigned number, uint8_t boot_id)
+static void box_arrives(struct world *world, const char *from, unsigned number, uint8_t node)
 {
     assert_true(world->script.in_count < QUEUE_MAX);
-    world->script.in[world->script.in_count++] =
-        (struct packet){peer(from), (uint8_t)number, boot_id};
+    world->script.in[world->script.in_count++] = (struct packet){peer(from), (uint8_t)number, node};
 }
 
 static void arrives(struct world *world, const char *from, unsigned number)
@@ -284,7 +282,7 @@ static void test_cut(void **state)
 
 static void test_cut_follows_its_node_and_no_other(void **state)
 {
-    enum { NAMED = 1, NEIGHBOUR, RESTARTED };
+    enum { NAMED = 1, NEIGHBOUR, SUCCESSOR };
     struct world *world = make_world();
     struct fault fault = {
         .peer = peer("10.0.0.1:7001"), .is_in = true, .is_out = true, .is_cut = true};
@@ -303,12 +301,30 @@ static void test_cut_follows_its_node_and_no_other(void **state)
     assert_sent(world, "23");
 
     box_arrives(world, "10.0.0.1:40001", 5, NEIGHBOUR);
-    box_arrives(world, "10.0.0.1:7001", 6, RESTARTED);
-    box_arrives(world, "10.0.0.1:1025", 7, RESTARTED);
+    box_arrives(world, "10.0.0.1:7001", 6, SUCCESSOR);
+    box_arrives(world, "10.0.0.1:1025", 7, SUCCESSOR);
     assert_received(world, "5");
     sends(world, "10.0.0.1:40001", 4);
     sends(world, "10.0.0.1:1025", 5);
     assert_sent(world, "234");
+    destroy_world(world);
+}
+
+static void test_cut_knows_its_node_from_the_start(void **state)
+{
+    struct world *world = make_world();
+    struct fault fault = {.peer = peer("10.0.0.1:7001"), .is_in = true, .is_cut = true};
+    struct gossip_address elsewhere = peer("10.0.0.1:40002");
+
+    (void)state;
+    faults_set(world->faults, &fault, 1);
+    faults_note_node(world->faults, &elsewhere, (uint8_t[GOSSIP_ID_SIZE]){2});
+    assert_int_equal(stats_of(world).unmatched, 1);
+    faults_note_node(world->faults, &fault.peer, (uint8_t[GOSSIP_ID_SIZE]){1});
+    assert_int_equal(stats_of(world).unmatched, 0);
+    box_arrives(world, "10.0.0.1:40001", 1, 1);
+    box_arrives(world, "10.0.0.1:40002", 2, 2);
+    assert_received(world, "2");
     destroy_world(world);
 }
 
@@ -491,6 +507,7 @@ int main(void)
         cmocka_unit_test(test_nothing),
         cmocka_unit_test(test_cut),
         cmocka_unit_test(test_cut_follows_its_node_and_no_other),
+        cmocka_unit_test(test_cut_knows_its_node_from_the_start),
         cmocka_unit_test(test_delay),
         cmocka_unit_test(test_descriptor),
         cmocka_unit_test(test_cut_takes_what_flies),

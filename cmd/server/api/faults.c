@@ -5,6 +5,21 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/args/fault_lines.h"
+#include "gossip/format/event.h"
+#include "gossip/library/host.h"
+
+void api_aim_faults(struct gossip_transport *faults, struct gossip *gossip)
+{
+    struct gossip_peer peer;
+
+    for (size_t i = 0; host_peer(gossip, i, &peer) == GOSSIP_OK; i++) {
+        uint8_t node[GOSSIP_ID_SIZE];
+
+        node_id(gossip_crypto_sodium(), peer.key, node);
+        if (peer.address.port != 0)
+            faults_note_node(faults, &peer.address, node);
+    }
+}
 
 static void set_faults(struct api *api, const struct api_request *request, struct fault *faults,
                        struct api_response *response)
@@ -21,7 +36,12 @@ static void set_faults(struct api *api, const struct api_request *request, struc
         return;
     }
     faults_set(api->options.faults, faults, count);
+    api_aim_faults(api->options.faults, api->options.gossip);
     faults_stats(api->options.faults, &stats);
+    if (stats.unmatched > 0)
+        text_add(&response->notice,
+                 "a fault names a port at which no member is known, so it may cut nothing; if the "
+                 "member has moved to another port, name its address without one");
     json_faults(count, &stats, &response->body);
     if (request->plain)
         text_add(&response->body, "\n");
