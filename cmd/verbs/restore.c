@@ -88,7 +88,7 @@ static enum exit_code tell(const struct command_line *line, const char *stamp, b
         text_add(&text,
                  "the backup is from before the node's first write: if the node writes before a "
                  "peer answers,\nits events can get the short names of earlier ones; so "
-                 "run `gossip wait caught-up` before you write\n");
+                 "run `gossip wait in-step` before you write\n");
     return output_print(&text);
 }
 

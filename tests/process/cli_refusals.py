@@ -316,7 +316,7 @@ class RealNodeTest(CommandFixture):
         self.check(self.call("backup", self.path("late")), OK)
         self.node.end()
         for backup, warns in ("early", True), ("late", False):
-            self.assertEqual(b"`gossip wait caught-up`" in self.call("restore", self.path(backup)).out, warns)
+            self.assertEqual(b"`gossip wait in-step`" in self.call("restore", self.path(backup)).out, warns)
             self.assertEqual(json.loads(self.call("restore", "--json", self.path(backup)).out).get("names_may_repeat", False), warns)
 
     def test_backup_of_another_member_is_not_restored(self):
