@@ -581,7 +581,7 @@ static void put_zsh(void)
     fputs("    )\n    _describe verb verbs\n}\n\n"
           "_gossip_nodes() { _files -/ }\n\n"
           "_gossip_ask() {\n"
-          "    local directory=${(Q)opt_args[--dir]}\n"
+          "    local directory=${(Q)${opt_args[--dir]:-${${(M)words:#--dir=*}[-1]#*=}}}\n"
           "    [[ $directory == '~/'* ]] && directory=$HOME${directory#?}\n"
           "    gossip $1 --dir \"${directory:-" SHELL_DIRECTORY "}\" \"${@:2}\"\n}\n\n"
           "_gossip_clock() { _gossip_ask clock 2>/dev/null | sed 's/{//;s/}.*//' }\n\n"
@@ -599,7 +599,7 @@ static void put_zsh(void)
 
         printf("    %s)\n        _arguments -s", command->name);
         if (!command->nowhere)
-            printf(" \\\n            '--dir=[the node'\\''s directory]:directory:_gossip_nodes'");
+            printf(" \\\n            '--dir[the node'\\''s directory]:directory:_gossip_nodes'");
         for (; option && option->name; option++) {
             printf(" \\\n            '*--%s[", option->name);
             put_quoted(option->text, "'\\''");

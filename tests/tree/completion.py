@@ -121,7 +121,7 @@ def main():
             run("put", "--dir", "n1", key, "v")
         offers("gossip get --dir n1 ca", ["cart/ann", "cart:bob"], exactly=True)
         offers("gossip watch --dir n1 --key cart:", ["bob"], exactly=True)
-        typed = {"gossip pub": "publish", "gossip log --dir n1 --author ": "n1", "gossip relation --dir n1 n": "n1:7",
+        typed = {"gossip pub": "publish", "gossip put --di": "--dir", "gossip log --dir n1 --author ": "n1", "gossip relation --dir n1 n": "n1:7",
                  **{f"gossip get {words} ot": "other" for words in ("--dir n1", "--dir=n1", "--dir ~/n1")}}
         for shell in SHELLS:
             if shutil.which(shell) is None:
