@@ -171,7 +171,8 @@ static const struct command_option options[] = {
     {.name = "alive",
      OPTION_FLAG(struct viewing, only_alive),
      .since = 10,
-     .text = "leave out the values whose writer's node is down; needs a running node"},
+     .text = "leave out the values whose writer's node is down; needs a running node, and "
+             "waits up to ten periods after its start, whatever the timeout"},
     {.name = "no-renewals",
      OPTION_FLAG(struct viewing, skips_renewals),
      .since = 4,
