@@ -172,6 +172,11 @@ bool presence_leaves_to_gateway(const struct gossip_node *node, const struct pee
            is_behind_gateway(node, peer);
 }
 
+bool presence_probes_quickly(const struct gossip_node *node)
+{
+    return node->options.probe_ms != 0 && node->options.probe_ms < WATCH_MS;
+}
+
 void presence_check(const struct gossip_node *node, const struct sample *sample)
 {
     const struct presence *presence;

@@ -66,6 +66,9 @@ enum {
     EARLY_VOUCH_PERIODS = 30,
     /* For this long after a member's goodbye, others may still speak of the boot that has ended. */
     GOODBYE_PERIODS = 6,
+    /* When a node dies, the node that watches it notices after about this time, and all others some
+     * seconds later. options.probe_ms can shorten it. */
+    WATCH_MS = 20000,
     NAT_MS = 150000, /* A path that stays open for so long has no usual NAT. */
 };
 
@@ -142,6 +145,9 @@ bool presence_leaves_to_gateway(const struct gossip_node *node, const struct pee
 /* Whether peer is on our LAN, while other peers are not. What goes to it takes nothing of our line,
  * and it may well share that line. */
 bool presence_is_beside(const struct gossip_node *node, const struct peer *peer);
+
+/* Whether the user pays for quicker news of deaths than usual, with options.probe_ms. */
+bool presence_probes_quickly(const struct gossip_node *node);
 
 void presence_check(const struct gossip_node *node, const struct sample *sample);
 

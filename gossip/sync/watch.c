@@ -13,9 +13,6 @@
 #include "gossip/sync/send/uplink.h"
 
 enum {
-    /* When a node dies, the node that watches it notices after about this time, and all others some
-     * seconds later. options.probe_ms can shorten it. */
-    WATCH_MS = 20000,
     GATEWAY_PROBE_MS = 15000, /* Half of the time after which many NATs forget a flow. */
     /* A first exchange waits at most so long for a crowd to meet. */
     CROWD_PERIODS = 10,
@@ -58,7 +55,7 @@ static void find_watched(struct gossip_node *node)
 /* Probes keep a NAT open. Otherwise the gateway could not vouch for us when a peer misses us. */
 static bool is_probed_gateway(const struct gossip_node *node, const struct peer *peer)
 {
-    return node->options.probe_ms != 0 && peer == presence_gateway(node) &&
+    return presence_probes_quickly(node) && peer == presence_gateway(node) &&
            peer->near_ms >= RTT_LAN_MS;
 }
 
@@ -83,7 +80,7 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
         due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
                              most(pause, uplink_least_pause(peer)));
     /* A leaf of a star has no other watcher. It probes us itself, so this seldom costs anything. */
-    else if (node->options.probe_ms != 0 && neighbours_is_remote(node, peer))
+    else if (presence_probes_quickly(node) && neighbours_is_remote(node, peer))
         due = least(due, most(peer->asked_ms, peer->presence.heard_ms) +
                              most(pause + pause / 4, uplink_least_pause(peer)));
     if (is_probed_gateway(node, peer))

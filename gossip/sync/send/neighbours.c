@@ -141,7 +141,7 @@ int neighbours_note(struct gossip_node *node, uint32_t number, const struct wire
     peer->hears_only = ids == &spread->hears;
     peer->id_count = ids->size / GOSSIP_ID_SIZE;
     memcpy(peer->ids, ids->data, ids->size);
-    if (node->options.probe_ms != 0)
+    if (presence_probes_quickly(node))
         peer_stir(&node->peers, node->peers.items[number]); /* It may be a leaf: see watch.c. */
     check_missed(node, peer);
     reports_soon_of_all(node);
@@ -165,7 +165,7 @@ void neighbours_note_report(const struct gossip_node *node, struct peer *asker,
     /* The asker may just have been quicker than we to notice a death, or be a leaf of a star. A hub
      * tells its leaves of changes only if its user pays for quick news, with options.probe_ms. */
     if (member->state == GOSSIP_PEER_ALIVE && member->presence.missed == 0 &&
-        (!neighbours_is_remote(node, asker) || node->options.probe_ms != 0))
+        (!neighbours_is_remote(node, asker) || presence_probes_quickly(node)))
         asker->spread.relies_on_reports = true;
 }
 
