@@ -118,11 +118,11 @@ GUARD(own_pause_makes_no_peer_stuck)
 {
     static const uint8_t unknown[GOSSIP_ID_SIZE] = {1};
     struct peer *peer;
-    uint64_t usual_ms;
+    const uint64_t usual_ms = 20;
 
     halt(2);
     peer = peer_of(n1, n2);
-    usual_ms = peer->rtt_ms;
+    peer_assume_rtt(peer, usual_ms);
     lacks_note(n1, peer, unknown, 1, false);
     pass(n1, STORY_MINUTE_MS);
     peers_note_answer(&n1->peers, peer, n1->now_ms - STORY_MINUTE_MS, n1->now_ms);

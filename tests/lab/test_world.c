@@ -34,6 +34,7 @@ static uint64_t watch_minute(uint64_t seed, enum world_store store, enum world_c
 {
     struct world_options options = {.seed = seed, .nodes = 5, .store = store, .crypto = crypto};
     struct world *world = world_create(&options);
+    const struct gossip_address stranger = {.port = 1};
     uint64_t trace;
 
     virtual_network_set_default(world_network(world), &usual);
@@ -48,6 +49,7 @@ static uint64_t watch_minute(uint64_t seed, enum world_store store, enum world_c
         if (i == 100) {
             world_start(world, 2);
             host_set_onlooker(world_gossip(world, 2), onlooker);
+            virtual_network_inject(world_network(world), 2, &stranger, (const uint8_t *)"junk", 4);
         }
     }
     assert_true(world_run_until(world, world_in_step, 60000));
@@ -78,7 +80,8 @@ static void test_onlooker_changes_nothing(void **state)
         watch_minute(1, WORLD_SQLITE, WORLD_STANDIN, (struct onlooker){count_activity, counts}),
         run_minute(1, WORLD_SQLITE, WORLD_STANDIN));
     for (enum activity_kind kind = 0; kind <= ACTIVITY_REFUSAL; kind++)
-        assert_true(counts[kind] > 0);
+        if (counts[kind] == 0)
+            fail_msg("no activity of kind %d", (int)kind);
 }
 
 static void test_minute_over_memory(void **state)

@@ -220,9 +220,9 @@ static void follow_in(enum layout layout, uint64_t death_s, uint64_t stop_s, uin
 {
     layout_told = layout;
     story_tell_seeds(follow_a_node, 5);
-    story_bound(&deaths, death_s * STORY_SECOND_MS);
-    story_bound(&stops, stop_s * STORY_SECOND_MS);
-    story_bound(&returns, return_s * STORY_SECOND_MS);
+    story_bound(&deaths, death_s * STORY_SECOND_MS, 2 * death_s * STORY_SECOND_MS);
+    story_bound(&stops, stop_s * STORY_SECOND_MS, 2 * stop_s * STORY_SECOND_MS);
+    story_bound(&returns, return_s * STORY_SECOND_MS, 2 * return_s * STORY_SECOND_MS);
 }
 
 static void test_on_a_lan(void **state)
@@ -330,6 +330,32 @@ static void each_value_of_a_key_is_judged_alone(struct story *story)
 }
 LONG_STORY(each_value_of_a_key_is_judged_alone, 3)
 
+/* The last write has seen the other value, and has left it, because its context was older. */
+static void a_value_that_a_later_write_has_kept(struct story *story)
+{
+    struct world *world = begin(story, 4, LAN, probing);
+    char *context = world_context(world, 1, "svc/3");
+
+    register_as(world, GONE, GONE, "moved");
+    story_meet(world);
+    assert_int_equal(
+        world_tell_with(world, 1,
+                        &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                     .key = "svc/3",
+                                                     .deletes = true,
+                                                     .context = context}),
+        GOSSIP_OK);
+    free(context);
+    story_meet(world);
+    assert_true(all_show_all(world));
+    kill_node(world, GONE);
+    time_until(world, all_hide_it);
+    world_start(world, GONE);
+    time_until(world, all_show_all);
+    end(story);
+}
+LONG_STORY(a_value_that_a_later_write_has_kept, 2)
+
 static void a_member_that_is_out_is_hidden(struct story *story)
 {
     struct world *world = begin(story, 4, LAN, "");
@@ -376,7 +402,7 @@ static void test_a_death_after_a_slow_start(void **state)
 {
     (void)state;
     story_tell_over(a_death_after_a_slow_start, WORLD_MEMORY, 3);
-    story_bound(&deaths, 25 * (uint64_t)STORY_SECOND_MS);
+    story_bound(&deaths, 25 * (uint64_t)STORY_SECOND_MS, 30 * (uint64_t)STORY_SECOND_MS);
 }
 
 static void only_a_new_view_can_choose(struct story *story)
@@ -407,6 +433,7 @@ int main(void)
         STORY_TEST(a_rebuilt_reader_keeps_its_copy),
         STORY_TEST(an_entry_that_was_deleted_apart_does_not_flash_up),
         STORY_TEST(each_value_of_a_key_is_judged_alone),
+        STORY_TEST(a_value_that_a_later_write_has_kept),
         STORY_TEST(a_member_that_is_out_is_hidden),
         STORY_TEST(only_a_new_view_can_choose),
         DEAR_STORY_TEST(loss_hides_no_living_writer),

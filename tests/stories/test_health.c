@@ -68,6 +68,12 @@ static void busy_is_sound(struct story *story)
     story_end(story);
 }
 
+static bool both_say_stuck(struct world *world)
+{
+    return own_health(world, LAST).progress == GOSSIP_PROGRESS_STUCK &&
+           worst_member(world, 0) == GOSSIP_PROGRESS_STUCK;
+}
+
 /* Digests pass, and no piece of a large event. */
 static void stuck_says_so(struct story *story)
 {
@@ -78,10 +84,9 @@ static void stuck_says_so(struct story *story)
         virtual_network_set_link(world_network(world), node, LAST,
                                  &(struct virtual_link){.latency_ms = 10, .size_max = 400});
     assert_true(world_publish(world, 0, large, sizeof(large)));
-    world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
-    assert_int_equal(own_health(world, LAST).progress, GOSSIP_PROGRESS_STUCK);
+    /* The event's last part is small, and counts as progress at whatever time it comes. */
+    assert_true(world_run_until(world, both_say_stuck, 2 * (uint64_t)STORY_MINUTE_MS));
     assert_int_equal(own_health(world, LAST).seq, 1);
-    assert_int_equal(worst_member(world, 0), GOSSIP_PROGRESS_STUCK);
     for (unsigned node = 0; node < LAST; node++)
         world_mend(world, node, LAST);
     story_meet(world);

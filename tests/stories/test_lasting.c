@@ -103,12 +103,19 @@ static struct gossip_floor floor_of(struct world *world, unsigned node)
 /* The office goes on writing, faster than the shop may receive. */
 static void require_quiet_and_stuck(struct world *world)
 {
+    uint64_t moved_ms = 0;
+
     world_run(world, MINUTES(2));
     sent_to_shop = 0;
     for (unsigned i = 0; i < 300; i++) {
+        uint64_t had = story_have(world, SHOP, OFFICE);
+
         put(world, OFFICE, NULL, 4 * (size_t)QUIET_BYTES_A_SECOND);
         world_run(world, SECONDS(4));
-        assert_true(reports(world, OFFICE, "stuck: "));
+        /* The shop tries again every 15 minutes, and may then find room for an event. */
+        if (story_have(world, SHOP, OFFICE) > had)
+            moved_ms = world_now(world);
+        assert_true(reports(world, OFFICE, "stuck: ") || world_now(world) < moved_ms + MINUTES(1));
         assert_true(is_ready(world, OFFICE));
     }
     assert_true(reports(world, SHOP, "read-only: "));

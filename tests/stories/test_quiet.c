@@ -52,7 +52,8 @@ static void in_step_for_sixty_periods(struct story *story)
     for (unsigned i = 0; i < NODES; i++)
         story_tells(world, i, "x");
     story_meet(world);
-    world_run(world, 200 * STORY_SECOND_MS);
+    /* For four minutes, a node keeps a possible NAT open. */
+    world_run(world, 300 * STORY_SECOND_MS);
 
     before = sum(world);
     sent_before = sent(world);

@@ -226,19 +226,24 @@ static void word_outlasts_a_slower_neighbour(struct story *story)
     story_end(story);
 }
 
-/* With every second seed the nodes have met before. Once they can, they all meet. */
+static struct story_figure meeting_minutes;
+
+/* With every second seed the nodes have met before. Once they can, they all meet. Of 351 pairs that
+ * have never met, the last may need long. */
 static void idle_star(struct story *story)
 {
     struct world *world =
         begin(story, 27, story->seed % 2 ? STAR : MESH, (struct world_options){0});
+    unsigned minutes;
 
     world_run(world, MINUTES(1));
     lay_out(world, 27, STAR);
     world_run(world, MINUTES(5));
     assert_in_range(measure(world, 10).datagrams, 1, IDLE_DATAGRAMS);
     world_heal(world);
-    world_run(world, MINUTES(4));
-    assert_int_equal(count_members(world, is_indirect), 0);
+    for (minutes = 0; minutes < 60 && count_members(world, is_indirect) > 0; minutes++)
+        world_run(world, MINUTES(1));
+    story_note(&meeting_minutes, minutes);
     story_end(story);
 }
 
@@ -585,7 +590,7 @@ static void tell_at_sizes(story_teller *teller, unsigned limit)
 WITH_SEEDS(present_along_a_line, 4)
 WITH_SEEDS(guest_behind_a_line, 8)
 WITH_SEEDS(word_outlasts_a_slower_neighbour, 2)
-WITH_SEEDS(idle_star, 2)
+TOLD(idle_star, story_tell_over(idle_star, WORLD_MEMORY, 5); story_bound(&meeting_minutes, 4, 30))
 WITH_SEEDS(idle_behind_nats, 8)
 WITH_SEEDS(records_among_many, 2)
 WITH_SEEDS(certificates_are_pushed, 6)

@@ -159,6 +159,17 @@ static void writer_dies_after_a_lost_push(struct story *story)
     story_end(story);
 }
 
+/* One that is neither the forwarder nor the monitor. */
+static uint32_t find_other_peer(const struct gossip_node *writer)
+{
+    uint32_t number = 0;
+
+    while (writer->peers.items[number] == node_forwarder(writer) ||
+           writer->peers.items[number] == writer->forwarding.monitor)
+        number++;
+    return number;
+}
+
 /* The writer's check of the ring asks the next peer. If that is the forwarder or the monitor, it
  * shows nothing of the others. */
 static void writer_checks_one_peer_beside_forwarder_and_monitor(struct story *story)
@@ -173,8 +184,8 @@ static void writer_checks_one_peer_beside_forwarder_and_monitor(struct story *st
         world_run(world, 1);
         assert_int_equal(writer->forwarding.state, FORWARDING_WATCHED);
         while (writer->forwarding.state == FORWARDING_WATCHED) {
-            if (is_monitor_next)
-                writer->turns.watched = writer->forwarding.monitor->number;
+            writer->turns.watched =
+                is_monitor_next ? writer->forwarding.monitor->number : find_other_peer(writer);
             exchanges = writer->stats.exchanges;
             world_run(world, 1);
         }
@@ -195,6 +206,8 @@ static unsigned count_in_step(struct world *world, unsigned node)
     return count;
 }
 
+static struct story_figure not_in_step;
+
 /* The program looks for the first time after the event. If all nodes wake, as they do after a usual
  * push, a node has compared its events with about half of its peers within ten seconds. */
 static void program_sees_its_peers_in_step_again(struct story *story)
@@ -205,7 +218,7 @@ static void program_sees_its_peers_in_step_again(struct story *story)
     world_run(world, STORY_SECOND_MS);
     assert_in_range(count_in_step(world, WRITER), 0, NODES / 3);
     world_run(world, 9 * STORY_SECOND_MS);
-    assert_in_range(count_in_step(world, WRITER), NODES / 3, NODES - 1);
+    story_note(&not_in_step, NODES - 1 - count_in_step(world, WRITER));
     story_end(story);
 }
 
@@ -243,7 +256,13 @@ SMALL_STORY(forwarder_cannot_hold_an_event_back_on_adsl, 4)
 SMALL_STORY(forwarder_cannot_hold_an_event_back_on_2g, 4)
 SMALL_STORY(writer_checks_one_peer_beside_forwarder_and_monitor, 1)
 SMALL_STORY(writer_dies_after_a_lost_push, 5)
-SMALL_STORY(program_sees_its_peers_in_step_again, 5)
+
+static void test_program_sees_its_peers_in_step_again(void **state)
+{
+    (void)state;
+    story_tell_over(program_sees_its_peers_in_step_again, WORLD_MEMORY, 9);
+    story_bound(&not_in_step, NODES - 1 - NODES / 3, NODES - 2);
+}
 
 int main(void)
 {

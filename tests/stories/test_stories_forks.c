@@ -298,6 +298,7 @@ static void more_than_waits_at_a_time(struct story *story)
         if (i % 500 == 0)
             world_run(world, 100); /* As few commits as can be. */
     }
+    story_await(world, 1, 0, EVENTS + 1); /* After its start, the node may not have written yet. */
     story_meet(world);
     go_back_and_fork(world, "mine");
     world_heal(world);

@@ -51,7 +51,7 @@ void story_note(struct story_figure *figure, uint64_t value)
     figure->values[figure->count++] = value;
 }
 
-void story_bound(struct story_figure *figure, uint64_t most)
+void story_bound(struct story_figure *figure, uint64_t median, uint64_t worst)
 {
     const struct story_figure noted = *figure;
     size_t over = 0;
@@ -60,14 +60,15 @@ void story_bound(struct story_figure *figure, uint64_t most)
     figure->count = 0;
     assert_true(noted.count > 0);
     for (size_t i = 0; i < noted.count; i++) {
-        over += noted.values[i] > most;
-        is_far_over = is_far_over || noted.values[i] > 2 * most;
+        over += noted.values[i] > median;
+        is_far_over = is_far_over || noted.values[i] > worst;
     }
     if (!is_far_over && (noted.count < 3 || 2 * over <= noted.count))
         return;
     for (size_t i = 0; i < noted.count; i++)
         print_message("%" PRIu64 " ", noted.values[i]);
-    fail_msg("these figures are too high for the bound %" PRIu64, most);
+    fail_msg("these figures are too high for a median of %" PRIu64 " and at worst %" PRIu64, median,
+             worst);
 }
 
 bool story_is_short(void)

@@ -83,8 +83,8 @@ int story_teardown(void **state);
 
 #define STORY_TEST(name) cmocka_unit_test_teardown(test_##name, story_teardown)
 
-/* A case that takes over half a second with one seed. The quick tests and `scripts/test core` leave
- * it out, and only `scripts/test release` runs it with the sanitizers. */
+/* A case in tests/stories/ that takes over half a second with one seed. The quick tests and
+ * `scripts/test core` leave it out, and only `scripts/test release` runs it with the sanitizers. */
 #define DEAR(function, setup, teardown)                                                            \
     {                                                                                              \
 #function " (dear)", function, setup, teardown, NULL                                       \
@@ -92,14 +92,14 @@ int story_teardown(void **state);
 #define DEAR_STORY_TEST(name) DEAR(test_##name, NULL, story_teardown)
 
 /* A figure that chance moves, such as a time. A story notes it with each seed. Its test then bounds
- * the median, and each single one by twice as much. With fewer than three seeds, as in the quick
- * tests, only the second bound holds. story_bound() empties the figure. */
+ * the median, and the worst one. With fewer than three seeds, as in the quick tests, only the
+ * second bound holds. story_bound() empties the figure. */
 struct story_figure {
     uint64_t values[6 * STORY_SEEDS];
     size_t count;
 };
 void story_note(struct story_figure *figure, uint64_t value);
-void story_bound(struct story_figure *figure, uint64_t most);
+void story_bound(struct story_figure *figure, uint64_t median, uint64_t worst);
 
 /* Whether only a part of what is told is asked for: what is made in great numbers may be less. */
 bool story_is_short(void);
