@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -29,6 +30,7 @@ BUILT = tempfile.TemporaryDirectory(prefix="gossip-go-")
 USER, RENDER = (f"{BUILT.name}/bin/{name}" for name in ("user", "render"))
 LONG = str(4000 * PATIENCE)
 QUICK = "--period", "100ms", "--probe-period", "200ms", "--alone-after", "1ms"
+SETTLE = "1.5s"  # For the 10 s of the page.
 HOST = OWN_ADDRESS.partition(":")[0]
 
 
@@ -36,7 +38,8 @@ def setUpModule():
     module = shutil.copytree(ROOT / "examples/go", f"{BUILT.name}/module")
     shutil.copytree(ROOT / "tests/process/go_user", f"{module}/user")
     settings = {**os.environ, "GOCACHE": f"{BUILT.name}/cache", "GOPATH": f"{BUILT.name}/path", "GOPROXY": "off"}
-    for words in ["gofmt", "-l", "."], ["go", "build", "-o", f"{BUILT.name}/bin/", "./..."], ["go", "vet", "./..."]:
+    for words in (["gofmt", "-l", "."], block("go build").replace("/usr/local", BUILT.name).split(),
+                  ["go", "build", "-o", USER, "./user"], ["go", "vet", "./..."]):
         done = subprocess.run(words, cwd=module, env=settings, capture_output=True, text=True, check=False)
         assert (done.returncode, done.stdout + done.stderr) == (0, ""), done
 
@@ -193,7 +196,10 @@ class RenderTest(GoFixture):
         self.do("put", "a/size", "1")
         Path(self.path("form")).write_text('{{.Get "a/size" | check "[0-9]+"}} {{len (.List "b/" ".*")}}', encoding="ascii")
         words = RENDER, "-dir", self.n1, "-prefix", "a/", "-prefix", "b/", "-template", "form", "-out", "out", "sh", "-c"
+        self.node.end()
         render = self.logged("log", *words, "false")
+        await_log('waiting for the values under "a/": gossip: the node does not answer')
+        self.up()
         await_log("sh fails")
         render.kill()
         self.logged("log", *words, "cat out - >>runs; echo >>runs")
@@ -216,9 +222,9 @@ class PageTest(GoFixture):
         """Follows the page at a machine. Returns nginx's URL."""
         place = Path(self.path(name + ".etc"))
         (place / "conf.d").mkdir(parents=True)
-        (place / "web.tmpl").write_text(block("{{.Get"), encoding="utf-8")
-        for file, text in ("install-conf", block("#!/bin/sh")), ("nginx", f'#!/bin/sh\nexec /usr/sbin/nginx -p {place} -c main.conf -e log "$@"'):
-            (place / file).write_text(text, encoding="utf-8")
+        for file, text in (("settings.tmpl", block("{{.Get")), ("web.tmpl", block("{{$byte")), ("install-conf", block("#!/bin/sh")),
+                           ("nginx", f'#!/bin/sh\nexec /usr/sbin/nginx -p {place} -c main.conf -e log "$@"')):
+            (place / file).write_text(text.replace("10s", SETTLE), encoding="utf-8")
             (place / file).chmod(0o755)
         with socket.create_server((HOST, 0)) as free:
             address = "%s:%d" % free.getsockname()
@@ -228,7 +234,7 @@ class PageTest(GoFixture):
         self.spawn(place / "nginx")
         wait_until((place / "pid").exists, "nginx")
         os.symlink(GOSSIP, place / "gossip")
-        self.logged(name + ".log", "bash", "-c", f"cd {place}; trap 'kill $(jobs -p)' EXIT; {commands.strip().rstrip('&')} & wait",
+        self.logged(name + ".log", "bash", "-c", f"cd {place}; trap 'kill $(jobs -p)' EXIT; {commands.replace('10s', SETTLE)} wait",
                     env={"GOSSIP_DIR": self.path(name), "PATH": f"{place}:{BUILT.name}/bin:{os.environ['PATH']}"})
         wait_until((place / "conf.d/web.conf").exists, "the first list")
         (place / "conf.d/site.conf").write_text(f"server {{ listen {address}; {block('proxy_pass')} }}", encoding="utf-8")
@@ -265,13 +271,15 @@ class PageTest(GoFixture):
         self.await_answers(urls, {"web1", "web2", "web3"})
         self.await_answers(urls, {413}, b"x" * 2000)
         webs[0].end(signal.SIGKILL)  # Its service would still answer.
+        self.put_at("web2", "conf/web/body-max", "1k; root /")
         self.await_answers(urls, {"web2", "web3"})
         self.await_answers(urls, {413}, b"x" * 2000)
-        webs[1].end()
-        self.await_answers(urls, {"web3"})
+        webs[1].end()  # To a balancer, this is as if it were cut off.
+        wait_until(lambda: "web2" not in self.do("view", "--alive", "svc/"), "the first of the two is lost")
+        time.sleep(0.4)  # Longer than a burst.
         webs[2].end()
         wait_until(lambda: all("no service is up" in "".join(self.lines(name)) for name in ("n1.log", "lb2.log")), "both say why")
-        self.await_answers(urls, {"web3"})
+        self.await_answers(urls, {"web2", "web3"})
 
 
 if __name__ == "__main__":

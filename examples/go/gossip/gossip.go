@@ -39,6 +39,8 @@ var (
 	ErrMaybeWritten = errors.New("gossip: the write may have happened")
 )
 
+var errIncomplete = errors.New("gossip: the view is not complete yet")
+
 // Error is a refusal by the node, or by a proxy before it.
 type Error struct {
 	Status    int    // The status of HTTP.
@@ -76,7 +78,7 @@ func isLasting(err error) bool {
 	if errors.As(err, &refusal) {
 		return refusal.Status < 500 || refusal.Status == http.StatusNotImplemented || refusal.Status > http.StatusGatewayTimeout
 	}
-	return errors.Is(err, ErrTooOld) || errors.Is(err, ErrPermission) || errors.Is(err, os.ErrPermission)
+	return errors.Is(err, ErrTooOld) || errors.Is(err, ErrPermission)
 }
 
 // mayHaveWritten reports whether the node may have taken a write that has failed with err.
@@ -86,7 +88,7 @@ func mayHaveWritten(err error) bool {
 	if errors.As(err, &refusal) {
 		return refusal.Status == http.StatusInternalServerError || refusal.FromProxy && refusal.Status >= 500
 	}
-	return !errors.As(err, &network) || network.Op != "dial"
+	return !errors.Is(err, ErrPermission) && (!errors.As(err, &network) || network.Op != "dial")
 }
 
 // pause waits before another try. If ctx ends, its error also tells of the last failure.
@@ -188,7 +190,9 @@ func (c *Client) send(ctx context.Context, token, method, path string, query url
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := c.http.Do(request)
-	if err != nil {
+	if errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("%w: %v", ErrPermission, errors.Unwrap(err))
+	} else if err != nil {
 		return nil, fmt.Errorf("gossip: the node does not answer: %w", errors.Unwrap(err))
 	}
 	refusal := &Error{Status: response.StatusCode, FromProxy: response.Header.Get("Gossip-Exit") == ""}
@@ -285,6 +289,9 @@ func (c *Client) Delete(ctx context.Context, key string) error {
 // value, and several in a conflict. If the key changes at this node meanwhile, Update calls change
 // again. A write at another node can still be concurrent, and then both values stay. An error of
 // change ends the update.
+//
+// After a lost answer the change is still made only once, unless the node has pruned that write
+// before the repeat arrives. So let the node keep events for longer than ctx lasts.
 func (c *Client) Update(ctx context.Context, key string, change func([]Value) ([]byte, error)) error {
 	for {
 		old, err := c.read(ctx, key)
@@ -315,6 +322,8 @@ func (c *Client) Update(ctx context.Context, key string, change func([]Value) ([
 type ViewOptions struct {
 	Prefix string
 	Alive  bool // Leave out the values whose writer's node is down. It needs gossip 0.10.
+	// Waiting, unless nil, is told each new reason why OpenView goes on waiting.
+	Waiting func(error)
 }
 
 // View is a copy of the values under a prefix. It moves from one state of the node to a later one,
@@ -332,7 +341,7 @@ type View struct {
 // OpenView returns a view once it is complete. ctx limits only that wait; Close ends the view.
 func (c *Client) OpenView(ctx context.Context, options ViewOptions) (*View, error) {
 	life, cancel := context.WithCancel(context.Background())
-	v := &View{cancel: cancel, err: errors.New("gossip: the node lacks its values"), changed: make(chan struct{})}
+	v := &View{cancel: cancel, err: errIncomplete, changed: make(chan struct{})}
 	go func() {
 		for life.Err() == nil {
 			v.note(c.follow(life, options, v), nil, false)
@@ -346,6 +355,9 @@ func (c *Client) OpenView(ctx context.Context, options ViewOptions) (*View, erro
 			return v, nil
 		}
 		if !isLasting(err) {
+			if options.Waiting != nil && err != errIncomplete {
+				options.Waiting(err)
+			}
 			select {
 			case <-changed:
 				continue

@@ -94,6 +94,9 @@ func render(form *template.Template, views []*gossip.View) ([]byte, error) {
 
 // replace gives a file new content in one step, and keeps its mode.
 func replace(path string, content []byte) error {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
 	mode := os.FileMode(0o644)
 	if old, err := os.Stat(path); err == nil {
 		mode = old.Mode().Perm()
@@ -112,23 +115,28 @@ func replace(path string, content []byte) error {
 	return os.Rename(file.Name(), path)
 }
 
-// install replaces the file if its content differs, and runs the command. A mark beside the file
-// remembers that the command is still due, also if this program ends in between.
-func install(path string, content []byte, command []string) error {
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
+// markOf names a file that says that the command is still due, also if this program has ended.
+func markOf(path string) string {
+	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".due")
+}
+
+// install replaces the file if its content differs.
+func install(path string, content []byte) error {
+	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, content) {
+		return nil
 	}
-	mark := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".due")
-	if old, err := os.ReadFile(path); err != nil || !bytes.Equal(old, content) {
-		if err = os.WriteFile(mark, nil, 0o600); err == nil {
-			err = replace(path, content)
-		}
-		if err != nil {
-			return fmt.Errorf("%s stays as it is: %w", path, err)
-		}
+	err := os.WriteFile(markOf(path), nil, 0o600)
+	if err == nil {
+		err = replace(path, content)
+	}
+	if err == nil {
 		log.Printf("%s has changed", path)
 	}
-	if _, err := os.Stat(mark); err != nil {
+	return err
+}
+
+func runIfDue(path string, command []string) error {
+	if _, err := os.Stat(markOf(path)); err != nil {
 		return nil
 	}
 	if len(command) > 0 {
@@ -138,34 +146,50 @@ func install(path string, content []byte, command []string) error {
 			return fmt.Errorf("%s fails, and will run again: %w", command[0], err)
 		}
 	}
-	return os.Remove(mark)
+	return os.Remove(markOf(path))
 }
 
 // open waits for a view as long as that takes, and signals each of its changes.
 func open(node *gossip.Client, options gossip.ViewOptions, changes chan<- bool) *gossip.View {
-	for {
-		ctx, cancel := context.WithTimeout(context.Background(), again)
-		view, err := node.OpenView(ctx, options)
-		cancel()
-		if errors.Is(err, context.DeadlineExceeded) {
-			log.Printf("waiting for the values under %q: %v", options.Prefix, err)
-			continue
-		}
-		if err != nil {
-			log.Fatalf("cannot read the values under %q: %v", options.Prefix, err)
-		}
-		go func(changed <-chan struct{}) {
-			for {
-				<-changed
-				changed = view.Changed()
-				changes <- true
-			}
-		}(view.Changed())
-		return view
+	options.Waiting = func(why error) { log.Printf("waiting for the values under %q: %v", options.Prefix, why) }
+	slow := time.AfterFunc(again, func() { options.Waiting(errors.New("they are not all here yet")) })
+	view, err := node.OpenView(context.Background(), options)
+	if slow.Stop(); err != nil {
+		log.Fatalf("cannot read the values under %q: %v", options.Prefix, err)
 	}
+	go func(changed <-chan struct{}) {
+		for {
+			<-changed
+			changed = view.Changed()
+			changes <- true
+		}
+	}(view.Changed())
+	return view
 }
 
-func awaitQuiet(changes <-chan bool) {
+// living returns the keys that are there only while their writers are up.
+func living(views []*gossip.View, wanted []gossip.ViewOptions) map[string]bool {
+	keys := map[string]bool{}
+	for i, view := range views {
+		for key := range view.All() {
+			if wanted[i].Alive {
+				keys[key] = true
+			}
+		}
+	}
+	return keys
+}
+
+func hasLost(before, now map[string]bool) bool {
+	for key := range before {
+		if !now[key] {
+			return true
+		}
+	}
+	return false
+}
+
+func awaitQuiet(changes <-chan bool, quiet, longest time.Duration) {
 	for end := time.Now().Add(longest); time.Now().Before(end); {
 		select {
 		case <-changes:
@@ -191,6 +215,7 @@ func main() {
 	where := flag.String("dir", os.Getenv("GOSSIP_DIR"), "the node's `directory`, or its URL")
 	source := flag.String("template", "", "a `file` for Go's text/template")
 	out := flag.String("out", "", "the `file` to write")
+	settle := flag.Duration("settle", 10*time.Second, "after a node has gone down, wait until nothing has changed for so long")
 	flag.Func("prefix", "read the values under this `prefix`; may be repeated", want(false))
 	flag.Func("alive", "the same, but leave out the values of nodes that are down", want(true))
 	flag.Parse()
@@ -210,21 +235,34 @@ func main() {
 	for _, options := range wanted {
 		views = append(views, open(node, options, changes))
 	}
+	var installed map[string]bool
 	for {
-		var retry <-chan time.Time
-		content, err := render(form, views)
-		if err != nil {
-			err = fmt.Errorf("%s stays as it is: %w", *out, err)
-		} else if err = install(*out, content, flag.Args()); err != nil {
-			retry = time.After(again)
+		// A machine that is cut off loses the others one by one. It must not install each step.
+		if hasLost(installed, living(views, wanted)) {
+			awaitQuiet(changes, *settle, 6**settle)
 		}
-		if err != nil && err.Error() != told {
-			log.Print(err)
+		keys := living(views, wanted)
+		content, err := render(form, views)
+		if err == nil {
+			err = install(*out, content)
+		}
+		if err == nil {
+			installed = keys
+		} else if err.Error() != told {
+			log.Printf("%s stays as it is: %v", *out, err)
 		}
 		told = fmt.Sprint(err)
+		if failure := runIfDue(*out, flag.Args()); failure != nil {
+			log.Print(failure)
+		}
+		var retry <-chan time.Time
+		var onDisk *os.PathError
+		if _, due := os.Stat(markOf(*out)); due == nil || errors.As(err, &onDisk) {
+			retry = time.After(again)
+		}
 		select {
 		case <-changes:
-			awaitQuiet(changes)
+			awaitQuiet(changes, quiet, longest)
 		case <-retry:
 		}
 	}
