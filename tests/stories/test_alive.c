@@ -13,6 +13,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/retention.h"
 #include "gossip/view.h"
 
 enum { NODES_MAX = 100, GONE = 3, HUB = 0, PERIOD_MS = 1000 };
@@ -356,6 +357,34 @@ static void a_value_that_a_later_write_has_kept(struct story *story)
 }
 LONG_STORY(a_value_that_a_later_write_has_kept, 2)
 
+/* The key has a new value and one whose writer has died. Its events are pruned within the round. */
+static void a_key_comes_once_in_a_round(struct story *story)
+{
+    struct world *world = begin(story, 4, LAN, probing);
+    struct gossip_change change = {.size = sizeof(change)};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    unsigned shown = 0;
+
+    world_set_after_run(world, NULL, NULL);
+    world_isolate(world, GONE);
+    register_as(world, GONE, GONE, "moved");
+    register_as(world, 1, GONE, "stands in");
+    story_tells(world, 1, "the round goes on");
+    world_rejoin(world, GONE);
+    story_meet(world);
+    world_run(world, STORY_MINUTE_MS);
+    kill_node(world, GONE);
+    world_run(world, STORY_MINUTE_MS);
+    while (gossip_view_next(followers[0].view, &change) > 0) {
+        shown += change.kind == GOSSIP_CHANGE_KEY;
+        world_prune(world, 0, &(struct gossip_retention){.size = sizeof(struct gossip_retention)},
+                    &pruned);
+    }
+    assert_int_equal(shown, 1);
+    end(story);
+}
+LONG_STORY(a_key_comes_once_in_a_round, 2)
+
 static void a_member_that_is_out_is_hidden(struct story *story)
 {
     struct world *world = begin(story, 4, LAN, "");
@@ -434,6 +463,7 @@ int main(void)
         STORY_TEST(an_entry_that_was_deleted_apart_does_not_flash_up),
         STORY_TEST(each_value_of_a_key_is_judged_alone),
         STORY_TEST(a_value_that_a_later_write_has_kept),
+        STORY_TEST(a_key_comes_once_in_a_round),
         STORY_TEST(a_member_that_is_out_is_hidden),
         STORY_TEST(only_a_new_view_can_choose),
         DEAR_STORY_TEST(loss_hides_no_living_writer),

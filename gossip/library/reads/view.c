@@ -1,7 +1,7 @@
 /*
  * A view works in rounds. It fixes the node's clock, shows each key that an event since the last
  * round has written, and says CURRENT. A view of living writers also fixes who is up (alive.h), and
- * if that has changed, it walks through its keys before the CURRENT. Any other cause of a change is
+ * if that has changed, it first walks through its keys. Any other cause of a change is
  * a RESET, and a new listing.
  */
 #include "gossip/view.h"
@@ -31,7 +31,7 @@ enum phase {
     PHASE_CURRENT,
     PHASE_LISTING,
     PHASE_CHANGES,
-    PHASE_WRITERS, /* After the changes: the keys whose writers have come or gone. */
+    PHASE_WRITERS, /* Before the changes: the keys whose writers have come or gone. */
 };
 
 struct gossip_view {
@@ -325,7 +325,9 @@ static int begin_changes(struct gossip_view *view)
     if (error < 0 || is_current(view))
         return error;
     error = open_round(view);
-    view->phase = error < 0 ? PHASE_RESUMED : PHASE_CHANGES;
+    view->phase = error < 0                                      ? PHASE_RESUMED
+                  : view->earlier.digest != view->writers.digest ? PHASE_WRITERS
+                                                                 : PHASE_CHANGES;
     return error < 0 ? error : GO_ON;
 }
 
@@ -423,11 +425,6 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
     if (found < 0 || found == SKIPPED_SOME)
         return found < 0 ? found : 1; /* The change is BUSY. */
     found = reader->after < view->end ? reader_step(reader, &event) : 0;
-    if (found == 0 && view->earlier.digest != view->writers.digest) {
-        values_restart(view->values);
-        view->phase = PHASE_WRITERS;
-        return GO_ON;
-    }
     if (found == 0)
         return end_round(view, change);
     /* The last events of the round were cut and pruned, so the reader has stepped past its end.
@@ -439,11 +436,15 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
     return found < 0 ? found : GO_ON;
 }
 
-static int find_flipped(struct gossip_view *view, struct gossip_change *change)
+/* Leaves out the keys that the round's events will show. This comes first, because those events may
+ * be pruned as soon as the reader has passed them. */
+static int find_flipped(struct gossip_view *view)
 {
     int found = values_go_on_flipped(view->values, &view->earlier, view->start, &view->has_key);
 
-    return found == 0 ? end_round(view, change) : found < 0 ? found : GO_ON;
+    if (found == 0)
+        view->phase = PHASE_CHANGES;
+    return found < 0 ? found : GO_ON;
 }
 
 static int step(struct gossip_view *view, struct gossip_change *change)
@@ -458,7 +459,7 @@ static int step(struct gossip_view *view, struct gossip_change *change)
     case PHASE_CHANGES:
         return view->has_key ? show_key(view, change) : find_changed(view, change);
     case PHASE_WRITERS:
-        return view->has_key ? show_key(view, change) : find_flipped(view, change);
+        return view->has_key ? show_key(view, change) : find_flipped(view);
     case PHASE_RESUMED:
     case PHASE_CURRENT:
         break;
