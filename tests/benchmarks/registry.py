@@ -77,7 +77,8 @@ class StarRegistry(GossipRegistry):
 
     def start(self) -> None:
         run("nft", "add table inet star; add chain inet star in { type filter hook input priority 0; }; "
-            f"add rule inet star in udp sport != {self.ports[0]} udp dport != {self.ports[0]} drop")
+            + "".join(f"add rule inet star in udp {end} {self.ports[0]} accept; " for end in ("sport", "dport"))
+            + "add rule inet star in meta l4proto udp drop")
         self.callback(run, "nft", "delete table inet star")
         super().start()
 
