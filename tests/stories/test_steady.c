@@ -38,7 +38,7 @@ static struct gossip_node *node_of(unsigned number)
 /* Puts a key. A pause follows after some puts. */
 static void write_key(uint64_t number, size_t size, uint64_t pause_ms)
 {
-    static const char value[4000];
+    static const char value[60000];
     char key[24];
 
     snprintf(key, sizeof(key), "k%u", (unsigned)number);
