@@ -116,7 +116,7 @@ class PrefixesTest(SidecarFixture):
         self.up()
         self.assertRegex(self.call("get", "wage/ann").err, "name a key or a prefix under cart/ or price/$")
         for words in ("status", "--exit-code"), ("peers",):
-            self.assertRegex(self.call(*words).err, "so use a token that reads all$")
+            self.assertRegex(self.call(*words).err, "takes no key, so use a token that reads all")
 
     def test_a_stream_ends_when_its_token_is_narrowed(self):
         self.up()
