@@ -117,7 +117,7 @@ class RunTest(ExportFixture):
     def test_faults(self):
         """Each stands in its place among the events of its millisecond, and changes no order."""
         words, truth = self.check_run('nodes 2\nat 5s publish n1 "a"\nexpect events n2 1 within 1s\npartition n1 | n2\n'
-                                      'kill n2\npublish n1 "b"\nat 9s start n2\nheal\nexpect converged within 1m\n')
+                                      'kill n2\npublish n1 "b"\nat 7s start n2\nheal\nexpect converged within 1m\n')
         rows = read_csv(self.do(*words, "--csv", "--faults"))
         self.assertEqual([f"{row['node']} {row['what']} {row['data']}".strip() for row in rows], [
             "n1 started", "n2 started", "n1 published a", "n2 delivered", "statement partition n1 | n2",
