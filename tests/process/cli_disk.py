@@ -120,16 +120,16 @@ class DiskTest(RetentionFixture):
 
     def test_the_limit_that_a_warning_names_would_do(self):
         node = self.up("a", *LIMIT)
-        rounds = (b"key,value\n" + b"".join(b"k%d,%0200d\n" % (key, i) for key in range(1200)) for i in range(99))
+        rounds = (b"key,value\n" + b"".join(b"k%d,%0200d\n" % (key, i) for key in range(1500)) for i in range(99))
         self.do("a", "load", "-", stdin=next(rounds))
         node.wait_line("kind=store-max")
-        wait_until(lambda: self.one("a", "status")["disk"]["values"] > 1200 * 500, "all values are counted")
+        wait_until(lambda: self.one("a", "status")["disk"]["values"] > 1500 * 690, "all values are counted")
         needed = int(re.search(r"a limit of (\d+)MiB would do", self.do("a", "status", "--exit-code"))[1])
         self.assertIn(f"gossip_store_limit_needed_bytes {needed * MIB}", self.metrics("a"))
         self.assertEqual(self.request("a", "/readyz").status, 200)
         node.end()
         self.up("a", "--store-max", f"{needed}MiB")
-        while self.one("a", "status")["floor"]["events"] < 2400:
+        while self.one("a", "status")["floor"]["events"] < 3000:
             self.do("a", "load", "-", stdin=next(rounds))
         self.assertNotIn("values take", self.do("a", "status"))
 
