@@ -240,6 +240,35 @@ static void slices_take_no_history_without_writes(struct story *story)
     story_end(story);
 }
 
+/* Such keys are the numbers of orders, say. Slices would only enlarge this store. A night in which
+ * only one key is written changes nothing about that. */
+static void ever_new_keys_keep_their_history(struct story *story)
+{
+    for (uint64_t writes = 1; writes <= 2; writes++) {
+        begin_steady_with(story, 1, "", "store-max = 8MiB\nkeep = 30d\n");
+        while (written < 8000 * writes)
+            write_key(written / writes, 20, 500);
+        write_some(1000, 1, 20, STORY_MINUTE_MS);
+        assert_int_equal(node_of(WRITER)->floor.marks.passed, 0);
+        story_end(story);
+    }
+}
+
+/* These values take over half of the room once they are pruned, but they get no more. */
+static void slices_begin_early_once_the_keys_are_loaded(struct story *story)
+{
+    enum { MANY_KEYS = 5200 };
+
+    begin_steady_with(story, 1, "", "store-max = 8MiB\n");
+    write_some(MANY_KEYS, MANY_KEYS, 20, 500);
+    assert_int_equal(node_of(WRITER)->floor.marks.passed, 0);
+    while (node_of(WRITER)->floor.marks.passed < 2 * (uint64_t)MANY_KEYS) {
+        write_some(AT_ONCE, MANY_KEYS, 20, 500);
+        assert_int_equal(world_gossip(world, WRITER)->room.full_ms, 0);
+    }
+    story_end(story);
+}
+
 static void large_values_are_counted_at_once(struct story *story)
 {
     begin_steady(story, "store-max = 4MiB\n");
@@ -342,6 +371,8 @@ static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *sto
 GUARD(lasting_values_count_with_their_links, WORLD_SQLITE)
 GUARD(first_slices_keep_pace_and_fill_no_store, WORLD_SQLITE)
 GUARD(slices_take_no_history_without_writes, WORLD_SQLITE)
+GUARD(ever_new_keys_keep_their_history, WORLD_SQLITE)
+GUARD(slices_begin_early_once_the_keys_are_loaded, WORLD_SQLITE)
 GUARD(large_values_are_counted_at_once, WORLD_SQLITE)
 GUARD(events_gather_only_while_the_volume_has_room, WORLD_SQLITE)
 GUARD(full_volume_ends_the_gathering, WORLD_SQLITE)
@@ -359,6 +390,8 @@ int main(void)
         STORY_TEST(lasting_values_count_with_their_links),
         STORY_TEST(first_slices_keep_pace_and_fill_no_store),
         DEAR_STORY_TEST(slices_take_no_history_without_writes),
+        DEAR_STORY_TEST(ever_new_keys_keep_their_history),
+        DEAR_STORY_TEST(slices_begin_early_once_the_keys_are_loaded),
         STORY_TEST(large_values_are_counted_at_once),
         STORY_TEST(events_gather_only_while_the_volume_has_room),
         STORY_TEST(full_volume_ends_the_gathering),

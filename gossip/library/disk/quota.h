@@ -17,7 +17,8 @@
  *            state (is_quick), and only while its compactions pay (not is_late).
  *   paced    The store would reach the level by what its first slices add to it. So for each new
  *            event, the node prunes three of the oldest, whatever the program wanted to keep.
- *            Without new events it prunes nothing.
+ *            Without new events it prunes nothing. A store skips this state while it gets ever new
+ *            keys, and slices would free nothing.
  *   forced   The store is above the level, and the node prunes such slices as fast as it can. For a
  *            while it still waits for exports and for peers that take its floor, and then no longer
  *            (is_impatient).
@@ -56,6 +57,8 @@ struct quota {
     uint64_t streams_from;         /* As host_note_streams() has told; 0: it has not. */
 
     /* Paced and forced pruning. */
+    uint64_t counted;     /* The number of values at the last look. */
+    uint64_t grows_until; /* Until this delivery, we take it that new keys keep coming. */
     uint64_t paced_until; /* Paced slices go on until pruned has reached this. */
     bool is_impatient;
     enum gossip_kept kept; /* Why it has last stopped. */
