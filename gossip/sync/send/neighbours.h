@@ -40,6 +40,10 @@ int neighbours_note(struct gossip_node *node, uint32_t peer, const struct wire_s
  * is lost on the way from its author. */
 bool neighbours_is_remote(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether peer is remote, and also hears fewer nodes than we do. So nodes that all hear each other
+ * are no leaves, even if most members are off or at another site. */
+bool neighbours_is_leaf(const struct gossip_node *node, const struct peer *peer);
+
 /* We have reported on member to asker (reports.h). */
 void neighbours_note_report(const struct gossip_node *node, struct peer *asker,
                             const struct peer *member);
