@@ -245,6 +245,13 @@ static void lose_value(struct world *world)
     change_kept(world, true);
 }
 
+static void lose_value_when_full(struct world *world)
+{
+    world_gossip(world, 0)->room.is_full = true;
+    n1(world)->readiness.supply = SUPPLY_LACKING;
+    change_kept(world, true);
+}
+
 static void bring_value_back(struct world *world)
 {
     change_kept(world, false);
@@ -280,6 +287,7 @@ static void test_crimes(void **state)
         {take_needless_floor, INVARIANT_RETENTION, "had to keep for it"},
         {remove_above_floor, INVARIANT_RETENTION, "above its floor"},
         {lose_value, INVARIANT_VALUES, "does not show this"},
+        {lose_value_when_full, INVARIANT_VALUES, "does not show this"},
         {bring_value_back, INVARIANT_VALUES, "a key with 1 values"},
     };
 
@@ -304,9 +312,75 @@ static void test_crimes(void **state)
     }
 }
 
+enum { FULL, AWAY, JOINER };
+
+static bool has_pruned(struct world *world)
+{
+    return n1(world)->floor.marks.passed >= 3;
+}
+
+static bool has_joined(struct world *world)
+{
+    return world_gossip(world, JOINER)->node->floor.exists;
+}
+
+/* A full node has dropped the kept value of a key whose delete it cannot prune. A joiner has just
+ * taken its floor, and lacks that delete. */
+static struct world *join_a_full_node(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 2, &(struct world_options){.stopped = true, .has_reserve = true, .nodes_max = 3});
+
+    for (unsigned i = FULL; i <= AWAY; i++) {
+        world_configure(world, i, "keep = 1\n");
+        world_start(world, i);
+    }
+    story_puts(world, FULL, "kept");
+    for (unsigned i = 0; i < 3; i++)
+        story_tells(world, FULL, "pruned");
+    assert_true(world_run_until(world, has_pruned, STORY_HOUR_MS));
+    world_stop(world, AWAY);
+    story_puts(world, FULL, NULL);
+    world_fill_disk(world, FULL, 0);
+    for (unsigned i = 0; n1(world)->floor.marks.kept > 0; i++) {
+        assert_in_range(i, 0, 1000);
+        (void)world_tell(world, FULL, "fills the rest");
+        world_run(world, STORY_SECOND_MS);
+    }
+    world_fill_disk(world, FULL, UINT64_MAX);
+    world_add(world);
+    assert_true(world_run_until(world, has_joined, STORY_HOUR_MS));
+    assert_in_range(story_have(world, JOINER, FULL), 3, 4);
+    assert_string_equal(story_values(world, JOINER), "");
+    return world;
+}
+
+static void joiner_may_lack_a_deleted_key(struct story *story)
+{
+    world_read_all(join_a_full_node(story));
+    story_end(story);
+}
+STORY_OF_DISKS(joiner_may_lack_a_deleted_key)
+
+static void ready_joiner_may_not(struct story *story)
+{
+    struct world *world = join_a_full_node(story);
+
+    world_gossip(world, JOINER)->node->readiness.supply = SUPPLY_SO_FAR;
+    world_read_all(world);
+    assert_int_equal(world_violation(world)->invariant, INVARIANT_VALUES);
+    world_destroy(world);
+    story->world = NULL;
+}
+STORY_OF_DISKS(ready_joiner_may_not)
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_crimes)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_crimes),
+        STORY_TEST(joiner_may_lack_a_deleted_key),
+        STORY_TEST(ready_joiner_may_not),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,6 +78,7 @@ struct history_event {
     bool is_in_doubt;   /* A copy with its key: its writer could not tell that it was replaced. */
     bool is_pruned;     /* Some node has pruned it. */
     bool has_met_limit; /* A node at its limit has held it, and may drop what it replaces. */
+    bool has_met_full;  /* A delete that a full node has held while it made room. */
     bool is_overlooked; /* A floor has replaced it at its writer, who had no sign of the fork. */
     bool is_yielded_to; /* Its writer has taken a floor that ends here, in place of a longer branch.
                          */
