@@ -15,9 +15,9 @@ void health_run(struct world *world, uint64_t ms);
 void health_require_sound(struct world *world);
 
 /* The nodes agree. Starts a copy of one that cannot hear its original, and lets the original write.
- * A peer that the original shows as alive, and that answers none of its exchanges, must be a
- * problem there, and must say that the member runs twice. Then puts the copy away. Returns how many
- * such peers there were. */
+ * If a peer that the original shows as alive answers none of its exchanges, the original must
+ * report a problem, and a third node must say that this member runs twice. Then puts the copy away.
+ * Returns how many such peers there were. */
 struct campaign;
 unsigned health_hide_copy(struct campaign *campaign);
 

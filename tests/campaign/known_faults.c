@@ -170,96 +170,6 @@ static bool catch_up_passes_a_policer(struct story *story)
     return story_have(world, OTHER, OWNER) >= 100;
 }
 
-static bool has_floor(struct world *world)
-{
-    return floor_of(world, THIRD).events > 0;
-}
-
-static bool floor_of_a_full_disk_is_whole(struct story *story)
-{
-    struct world *world = story_begin_with(
-        story, 2,
-        &(struct world_options){
-            .stopped = true, .has_reserve = true, .unchecked = true, .nodes_max = 3});
-
-    for (unsigned i = 0; i < 2; i++) {
-        world_configure(world, i, "keep = 1\n");
-        world_start(world, i);
-    }
-    story_puts(world, OWNER, "kept");
-    write_and_await_pruning(world, 3, "pruned", OWNER);
-    world_stop(world, OTHER);
-    story_puts(world, OWNER, NULL);
-    world_fill_disk(world, OWNER, 0);
-    for (unsigned i = 0; world_tell(world, OWNER, "fills the rest") != 0; i++)
-        assert_in_range(i, 0, 1000);
-    world_run(world, STORY_MINUTE_MS);
-    world_fill_disk(world, OWNER, UINT64_MAX);
-    world_add(world);
-    assert_true(world_run_until(world, has_floor, STORY_HOUR_MS));
-    assert_true(story_have(world, THIRD, OWNER) <= 4); /* The delete has not come yet. */
-    return strcmp(story_values(world, THIRD), "kept") == 0;
-}
-
-static struct gossip_peer peer_of(struct world *world, size_t index)
-{
-    struct gossip_peer peer;
-
-    assert_int_equal(host_peer(world_gossip(world, OWNER), index, &peer), GOSSIP_OK);
-    return peer;
-}
-
-/* Whether the original calls each peer stuck that has answered none of its exchanges for 40 s. */
-static bool notices_its_copy(struct story *story)
-{
-    enum { PEERS = 4, LIMIT_S = 40 };
-    struct world *world = story_begin(story, 1 + PEERS);
-    struct gossip_peer before[PEERS];
-    unsigned waited_s[PEERS] = {0};
-    unsigned copy;
-
-    virtual_network_set_default(
-        world_network(world),
-        &(struct virtual_link){.latency_ms = 200, .jitter_ms = 300, .loss_ppm = 200000});
-    world_stop(world, OWNER);
-    copy = world_clone(world, OWNER);
-    world_start(world, OWNER);
-    world_run(world, 30 * (uint64_t)STORY_SECOND_MS);
-    story_unlink(world, OWNER, copy);
-    world_start(world, copy);
-    world_run(world, 2 * (uint64_t)STORY_SECOND_MS);
-    for (size_t i = 0; i < PEERS; i++)
-        before[i] = peer_of(world, i);
-    for (unsigned second = 0; second < 3 * LIMIT_S; second++, world_run(world, STORY_SECOND_MS)) {
-        for (size_t i = 0; i < PEERS; i++) {
-            struct gossip_health health = {.size = sizeof(health)};
-
-            if (peer_of(world, i).answered != before[i].answered) {
-                before[i] = peer_of(world, i); /* The copy has not met this peer yet. */
-                waited_s[i] = 0;
-            }
-            waited_s[i] += peer_of(world, i).exchanges > before[i].exchanges;
-            assert_int_equal(host_health(world_gossip(world, OWNER), i, &health), GOSSIP_OK);
-            if (waited_s[i] > LIMIT_S && peer_of(world, i).state == GOSSIP_PEER_ALIVE &&
-                health.progress != GOSSIP_PROGRESS_STUCK)
-                return false;
-        }
-    }
-    return true;
-}
-
-/* The fault shows with about one seed in ten. */
-static bool hidden_copy_is_soon_noticed(struct story *story)
-{
-    for (; notices_its_copy(story); story->seed++) {
-        if (story->seed == 100)
-            return true;
-        world_destroy(story->world);
-        story->world = NULL;
-    }
-    return false;
-}
-
 int main(int argc, char **argv)
 {
     static const struct {
@@ -269,9 +179,7 @@ int main(int argc, char **argv)
         {"pruned_fork_is_named", pruned_fork_is_named},
         {"put_returns_after_an_eviction", put_returns_after_an_eviction},
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
-        {"hidden_copy_is_soon_noticed", hidden_copy_is_soon_noticed},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
-        {"floor_of_a_full_disk_is_whole", floor_of_a_full_disk_is_whole},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {
