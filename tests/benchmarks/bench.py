@@ -176,5 +176,34 @@ class Bench(unittest.TestCase):
                 self.assert_nothing_is_left()
 
 
+class Figures(unittest.TestCase):
+    def compare(self, build: Path) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([sys.executable, ROOT / "scripts/bench", "figures", "--build", build, "--against", BUILD,
+                               "--seeds", "6,12"], capture_output=True, text=True, check=False)
+
+    def test_a_build_is_as_good_as_itself(self) -> None:
+        done = self.compare(BUILD)
+        self.assertEqual((done.returncode, done.stdout[:7]), (0, "0 of 2 "), done.stderr)
+
+    def test_a_loss_is_named_with_its_script(self) -> None:
+        with tempfile.TemporaryDirectory() as place:
+            eager = Path(place, "cmd/gossip")
+            eager.parent.mkdir()
+            eager.write_text(f"#!/bin/sh\nsed '1a config * probe-period = 500ms' | '{BUILD}/cmd/gossip' \"$@\"\n")
+            eager.chmod(0o755)
+            done = self.compare(Path(place))
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stdout, r"(?s)seed \d+: idle bytes a second and node: \d+ -> \d+\n.*    nodes \d")
+
+    def test_a_loss_is_accepted_only_as_it_is_described(self) -> None:
+        sys.path.insert(0, str(ROOT / "tests/benchmarks"))
+        import figures
+
+        loss = figures.Loss(1, "false alarms", 0, 9)
+        for line, reason in (("0.8.0 0.9.0 | false alarms | ^nodes | why", "why"), ("0.8.0 | false alarms | ^nodes | why", None),
+                             ("0.9.0 | events pruned | ^nodes | why", None), ("0.9.0 | false alarms | ^nods | why", None)):
+            self.assertEqual(figures.reason_to_accept(line, "0.9.0", loss), reason)
+
+
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1])

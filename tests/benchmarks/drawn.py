@@ -73,9 +73,9 @@ def number(name: str) -> int:
 
 
 class Run:
-    """Plays a script. Times are in seconds, and the first node has the number 0."""
+    """Plays a script, and keeps these kinds of its records. Times are in seconds, and the first node has the number 0."""
 
-    def __init__(self, gossip: str, script: str, seed: int):
+    def __init__(self, gossip: str, script: str, seed: int, kinds: tuple[str, ...] = ("published", "delivered")):
         with tempfile.TemporaryDirectory() as folder:
             done = subprocess.run([gossip, "lab", "run", "-", "--seed", str(seed)], input=script, cwd=folder,
                                   capture_output=True, text=True, check=False)
@@ -83,7 +83,7 @@ class Run:
                 raise SystemExit(f"seed {seed}: the lab ends with {done.returncode}: {done.stderr.strip()[-300:]}")
             results = pathlib.Path(folder) / "gossip-lab/latest"
             self.verdict = json.loads((results / "verdict.json").read_text())
-            self.events = records(results / "events.jsonl", "published", "delivered")
+            self.events = records(results / "events.jsonl", *kinds)
             self.samples = records(results / "samples.jsonl", "traffic")
         self.end_s = self.samples[-1]["time_ms"] / 1000
 
