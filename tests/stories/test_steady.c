@@ -254,7 +254,7 @@ static void ever_new_keys_keep_their_history(struct story *story)
     }
 }
 
-/* These values take over half of the room once they are pruned, but they get no more. */
+/* These values take over half of the room once they are pruned, but no new keys come. */
 static void slices_begin_early_once_the_keys_are_loaded(struct story *story)
 {
     enum { MANY_KEYS = 5200 };
