@@ -459,12 +459,12 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
         check_node(world, node);
         pruned = (struct gossip_pruned){.size = sizeof(pruned)};
         checker_set_retention(checker, &rules);
-        gossip->room.quota.is_forcing = thins; /* The checker reads this. */
+        gossip->room.quota.is_pruning = thins; /* The checker reads this. */
         assert_int_equal(prune_slice(gossip->node, &rules,
                                      thins ? PRUNE_THINNING : PRUNE_COMPACTING,
                                      time->ops->wall_ms(time), &pruned),
                          GOSSIP_OK);
-        gossip->room.quota.is_forcing = false;
+        gossip->room.quota.is_pruning = false;
         checker_set_retention(checker, NULL);
         met.compactions += is_compacting && gossip->node->floor.marks.side != side;
     } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);

@@ -4,9 +4,7 @@
  *
  * THE STATES
  *
- * The store's size decides the state. A step is a sixteenth of the limit, and at most 64 MiB. The
- * level is two steps below the usable room. It is lower after a large save did not fit (wanted),
- * and by what the values will grow when they get their proofs.
+ * The store's size decides the state. thresholds.h has those sizes in a drawing.
  *
  *   roomy    There is nothing to do.
  *   tight    A quarter is left before pruning begins, or a compaction would soon lack room. A
@@ -29,7 +27,7 @@
 #ifndef GOSSIP_QUOTA_H
 #define GOSSIP_QUOTA_H
 
-#include "gossip/library/disk/live_size.h"
+#include "gossip/library/disk/thresholds.h"
 #include "gossip/retention.h"
 
 enum blockage {
@@ -68,9 +66,9 @@ struct quota {
     uint64_t blocked_ms; /* Until then, pruning is tried again only with another revision. */
 
     /* What others are told. */
-    bool is_forcing;       /* The limit is pruning right now. The checker reads this. */
-    bool is_told;          /* Publications are refused, and a notice has said so. */
-    uint64_t pruned;       /* How many events the limit has pruned in this process. */
+    bool is_pruning; /* The limit is pruning right now, in any state. The checker reads this. */
+    bool is_told;    /* Publications are refused, and a notice has said so. */
+    uint64_t pruned; /* How many events the limit has pruned in this process. */
     uint64_t pruned_until; /* The delivery number of the last of them. */
     /* The earliest times for the next notices of pruning and of a full store. */
     uint64_t tell_pruned_ms;

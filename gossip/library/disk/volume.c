@@ -83,7 +83,7 @@ int volume_work(struct gossip *gossip, const struct room_look *look)
 enum volume_room volume_judge(struct gossip *gossip)
 {
     const struct volume *volume = &gossip->room.volume;
-    uint64_t values = live_size_of_values(&volume->live_size);
+    uint64_t values = live_bytes_of_values(&volume->live_size.last);
     struct gossip_usage usage;
     uint64_t left;
 
