@@ -84,6 +84,7 @@ static const char *const names[ACTIONS] = {
     [ACTION_RESTORE_STORE] = "restore-store",
     [ACTION_REBOOT] = "reboot",
     [ACTION_ACCESS] = "access",
+    [ACTION_LIMIT] = "limit",
 };
 
 const char *action_name(enum action_kind kind)
@@ -167,6 +168,9 @@ void action_text(const struct action *action, char *ret_text, size_t size)
         link_text(&action->link, detail + used, sizeof(detail) - used);
         break;
     }
+    case ACTION_LIMIT:
+        snprintf(detail, sizeof(detail), "%" PRIu64 " bytes", action->number);
+        break;
     case ACTION_ACCESS:
         snprintf(detail, sizeof(detail),
                  "n%u: down %u and up %u bytes/s, queue %u ms, latency %u+%u ms, loss %u ppm%s",

@@ -258,6 +258,17 @@ void plan_small_disks(struct plan *plan, uint64_t seed)
         bytes += action.number * action.size;
         plan_add(plan, &action);
     }
+    /* The limit comes, or is lowered, when the stores have outgrown it. */
+    if (one_in(&lots, 3)) {
+        struct action limit = {.kind = ACTION_LIMIT, .number = plan->options.store_max};
+
+        limit.at_ms = splitmix_between(&lots, plan->wild_ms / 2, plan->wild_ms - 1);
+        plan_add(plan, &limit);
+        plan->options.store_max *= one_in(&lots, 2) ? 0 : 2;
+        plan->options.has_reserve = true;
+        plan->retention =
+            (struct gossip_retention){.size = sizeof(plan->retention), .keep_events = 1000000};
+    }
     plan_sort(plan);
 }
 

@@ -81,6 +81,7 @@ static void test_the_other_thresholds(void **state)
     struct thresholds at = thresholds_with((struct store_sizes){PRUNED});
 
     (void)state;
+    assert_int_equal(at.over, 10500 * KB);
     assert_int_equal(at.full, 8875 * KB);
     assert_int_equal(at.full_ends, 8750 * KB);
     assert_int_equal(at.compaction_fits, 7100 * KB);
@@ -91,6 +92,8 @@ static void test_the_other_thresholds(void **state)
     assert_int_equal(at.limit_needed, LIMIT);
     at = thresholds_with((struct store_sizes){.values = {.bytes = 4000 * KB, .forks = 1000 * KB}});
     assert_int_equal(at.limit_needed, 47 * MIB);
+    at = thresholds_with((struct store_sizes){VALUES, .kept = 1000, .used = 20000 * KB});
+    assert_int_equal(at.growth, 10600 * KB);
     assert_int_equal(thresholds_step(UINT64_C(4096) * MIB), 64 * MIB);
 }
 

@@ -148,6 +148,12 @@ const struct gossip_saver_ops world_saver_ops = {.size = sizeof(world_saver_ops)
                                                  .finish = saver_finish,
                                                  .discard = saver_discard};
 
+void world_set_limit(struct world *world, uint64_t bytes)
+{
+    world->options.store_max = bytes;
+    world_narrate(world, "all stores get a limit of %" PRIu64 " bytes", bytes);
+}
+
 void world_raise_limit(struct world *world, unsigned factor)
 {
     world->options.store_max *= factor;

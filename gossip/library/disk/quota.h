@@ -23,6 +23,10 @@
  *   blocked  A forced slice has failed, because the values that it must keep did not fit.
  *   full     About one step is left (room.is_full), and that is kept for the events of peers. A
  *            write waits while pruning makes progress. Else it fails. Deletes go on.
+ *   over     The store has not been below its level since the start, and it is blocked or far too
+ *            large. So its limit is new or lower, and leaves no room for what pruning adds. The
+ *            start may then exceed the limit, and so may one of two ways down: slices if the values
+ *            fit, and otherwise the deletes that remove a value.
  */
 #ifndef GOSSIP_QUOTA_H
 #define GOSSIP_QUOTA_H
@@ -65,6 +69,12 @@ struct quota {
     uint64_t blocked_at; /* The revision_of() the store when a slice last failed. */
     uint64_t blocked_ms; /* Until then, pruning is tried again only with another revision. */
 
+    /* A limit that is new or lower. */
+    bool has_fitted; /* The store has been at or below its level in this process. */
+    bool is_over;
+    bool needs_deletes;    /* As in struct space. */
+    uint64_t volume_lacks; /* As in struct host_room. */
+
     /* What others are told. */
     bool is_pruning; /* The limit is pruning right now, in any state. The checker reads this. */
     bool is_told;    /* Publications are refused, and a notice has said so. */
@@ -74,6 +84,9 @@ struct quota {
     uint64_t tell_pruned_ms;
     uint64_t tell_full_ms;
 };
+
+/* Call this after room_start(). DAMAGED, IO, NOMEM. */
+int quota_start(struct gossip *gossip);
 
 /* Call this after room_note_full(). If the limit has refused a floor or an unusually large batch,
  * we prune further before each new attempt. */

@@ -11,6 +11,7 @@ enum {
     MARGIN_PART = 8,
     GROWN_BYTES = 600,  /* What slices add to a value: its proof, links, and half-empty pages. */
     GROWING_EVENTS = 3, /* Slices stop adding that once so many events for each value have gone. */
+    LOG_AND_RESERVE_MOST = 12 * MIB,
     /* A compaction stores the values again, with their links and the events that come meanwhile. */
     COMPACTION_FIFTHS = 7,
     EARLY_PART = 3, /* Early pruning gives up at most this part of the history. */
@@ -70,7 +71,8 @@ struct thresholds thresholds_of(const struct store_sizes *sizes)
 {
     uint64_t step = thresholds_step(sizes->limit);
     uint64_t spare = sizes->values.bytes / 5 * COMPACTION_FIFTHS;
-    struct thresholds at = {.full = less(sizes->usable, step + step / MARGIN_PART),
+    struct thresholds at = {.over = sizes->usable + step / 2,
+                            .full = less(sizes->usable, step + step / MARGIN_PART),
                             .full_ends = less(sizes->usable, step + step / MARGIN_PART * 2),
                             .counts = sizes->usable / COUNTS_PART,
                             .values_fit = less(sizes->usable, 2 * step),
@@ -88,5 +90,7 @@ struct thresholds thresholds_of(const struct store_sizes *sizes)
     at.near = at.begins / 5 * NEAR_FIFTHS;
     at.near_ends = at.begins / 5 * NEAR_ENDS_FIFTHS;
     at.tight = least(at.begins / 4 * TIGHT_QUARTERS, less(at.level, spare));
+    at.growth = less(sizes->values.count, sizes->kept) * GROWN_BYTES +
+                least(sizes->used / 2, LOG_AND_RESERVE_MOST);
     return at;
 }

@@ -3,6 +3,8 @@
  * the store uses. A step is a sixteenth of the limit, and at most 64 MiB.
  *
  *   limit     -+-  SQLite's log, the reserve and the node's other files take this part.
+ *   over      -+-  Hardly a delete fits any more, so a store that starts here has a new limit.
+ *              |     half a step
  *   usable    -+-  The store refuses all saves but deletes and pruning.
  *              |     a step and an eighth, for the events of peers
  *   full      -+-  The node refuses its own writes, until it is back at full_ends.
@@ -38,6 +40,7 @@ struct store_sizes {
 };
 
 struct thresholds {
+    uint64_t over;
     uint64_t full;
     uint64_t full_ends;
     uint64_t compaction_fits; /* Up to here, one may begin. */
@@ -54,6 +57,8 @@ struct thresholds {
     uint64_t values_fit;  /* Below this, pruning ends with room for writes. */
     uint64_t values_most; /* As in struct gossip_room, and so is the next. */
     uint64_t limit_needed;
+
+    uint64_t growth; /* What pruning may add to the files before it frees any room. */
 };
 
 uint64_t thresholds_step(uint64_t limit);

@@ -1,0 +1,249 @@
+/*
+ * A store gets a limit that it has outgrown.
+ */
+#include "gossip/library/host.h"
+#include "tests/support/by_hand.h"
+
+enum { OWNER, PEER, KIB = 1 << 10, MIB = 1 << 20, LIMIT = 4 * MIB, AT_ONCE = 100, HOT_KEYS = 20 };
+
+static struct world *world;
+
+static struct gossip_publication put_of(const char *prefix, unsigned number, size_t size)
+{
+    static const char value[5000];
+    static char key[24];
+
+    snprintf(key, sizeof(key), "%s/%u", prefix, number);
+    return (struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                       .key = key,
+                                       .deletes = size == 0,
+                                       .data = size == 0 ? NULL : value,
+                                       .data_size = size};
+}
+
+/* With the size 0, it deletes. */
+static void write_keys(const char *prefix, unsigned count, unsigned keys, size_t size)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct gossip_publication put = put_of(prefix, i % keys, size);
+
+        assert_true(world_publish_with(world, OWNER, &put));
+        if (i % AT_ONCE == AT_ONCE - 1 || i == count - 1)
+            world_run(world, 2 * STORY_SECOND_MS);
+    }
+}
+
+static int try_key(const char *prefix, unsigned number, size_t size)
+{
+    struct gossip_publication put = put_of(prefix, number, size);
+
+    return world_tell_with(world, OWNER, &put);
+}
+
+static struct gossip_room room_now(void)
+{
+    struct gossip_room room = {.size = sizeof(room)};
+
+    assert_int_equal(gossip_room(world_gossip(world, OWNER), &room), GOSSIP_OK);
+    return room;
+}
+
+static uint64_t count_pruned(void)
+{
+    return world_gossip(world, OWNER)->node->floor.marks.passed;
+}
+
+static void restart_with(uint64_t limit)
+{
+    char line[48];
+
+    snprintf(line, sizeof(line), "store-max = %lluB\n", (unsigned long long)limit);
+    world_stop(world, OWNER);
+    world_configure(world, OWNER, limit == 0 ? "" : line);
+    world_start(world, OWNER);
+}
+
+static void begin_limited(struct story *story, uint64_t limit)
+{
+    world = story_begin_with(story, 2,
+                             &(struct world_options){.has_reserve = true, .examine_every = 100000});
+    restart_with(limit);
+    story_meet(world);
+}
+
+/* Small settings that stay, and then overwrites of a few large values. */
+static void begin_grown(struct story *story, uint64_t limit, unsigned settings, unsigned overwrites)
+{
+    begin_limited(story, limit);
+    write_keys("conf", settings, settings, 2);
+    write_keys("state", overwrites, HOT_KEYS, 3000);
+    story_meet(world);
+}
+
+static bool is_within_limit(struct world *told)
+{
+    return world_state(told, OWNER) == WORLD_UP && !told->nodes[OWNER].has_late_limit;
+}
+
+static bool has_crashed_or_is_within_limit(struct world *told)
+{
+    return world_state(told, OWNER) != WORLD_UP || is_within_limit(told);
+}
+
+static void require_writes(void)
+{
+    assert_true(world_run_until(world, is_within_limit, 2 * (uint64_t)STORY_MINUTE_MS));
+    world_run(world, 10 * STORY_SECOND_MS);
+    assert_int_equal(try_key("after", 0, 1), GOSSIP_OK);
+    story_meet(world);
+    assert_true(world_values_agree(world));
+}
+
+static void store_prunes_down_and_keeps_the_usual_history(struct story *story)
+{
+    static const uint64_t first_limits[] = {LIMIT, 0, 8 * (uint64_t)LIMIT};
+    uint64_t usual = 0;
+
+    for (size_t i = 0; i < COUNT_OF(first_limits); i++) {
+        uint64_t history;
+
+        begin_grown(story, first_limits[i], 500, 1500);
+        if (i > 0)
+            restart_with(LIMIT);
+        require_writes();
+        history = world_gossip(world, OWNER)->node->delivery - count_pruned();
+        usual = i == 0 ? history : usual;
+        assert_in_range(history, usual / 2, UINT64_MAX);
+        story_end(story);
+    }
+}
+GUARD(store_prunes_down_and_keeps_the_usual_history, WORLD_SQLITE)
+
+/* This store has filled quickly, and has room for a compaction, which would take most events. */
+static void no_compaction_follows_at_once(struct story *story)
+{
+    begin_grown(story, 0, 500, 3500);
+    restart_with(3 * (uint64_t)LIMIT);
+    require_writes();
+    assert_in_range(room_now().used, LIMIT, 2 * LIMIT);
+    story_end(story);
+}
+GUARD(no_compaction_follows_at_once, WORLD_SQLITE)
+
+/* The events fit, but their values must first grow by more than the limit leaves. */
+static void limit_at_about_the_present_size(struct story *story)
+{
+    begin_grown(story, 0, 2000, 480);
+    restart_with(LIMIT);
+    assert_in_range(room_now().used, LIMIT / 2, world_gossip(world, OWNER)->room.usable);
+    require_writes();
+    story_end(story);
+}
+GUARD(limit_at_about_the_present_size, WORLD_SQLITE)
+
+static void deletes_do_not_enlarge_a_store_whose_values_fit(struct story *story)
+{
+    uint64_t used;
+
+    begin_limited(story, 0);
+    world_stop(world, PEER);
+    write_keys("state", 1500, HOT_KEYS, 3000);
+    restart_with(LIMIT);
+    world_run(world, STORY_MINUTE_MS);
+    used = room_now().used;
+    assert_int_equal(try_key("state", 0, 0), GOSSIP_ERR_FULL);
+    write_keys("state", 500, 500, 0);
+    assert_int_equal(room_now().used, used);
+    assert_int_equal(room_now().kept, GOSSIP_KEPT_ONLY_COPY);
+    world_start(world, PEER);
+    assert_true(world_run_until(world, story_in_step, 5 * (uint64_t)STORY_MINUTE_MS));
+    require_writes();
+    story_end(story);
+}
+GUARD(deletes_do_not_enlarge_a_store_whose_values_fit, WORLD_SQLITE)
+
+/* The deleted values are the newest, so all others must be pruned before any room is freed. */
+static void deleting_values_that_do_not_fit_is_a_way_out(struct story *story)
+{
+    static const struct {
+        unsigned staying;
+        unsigned going;
+        size_t size;
+    } cases[] = {{150, 1000, 3000}, {1000, 7500, 200}};
+
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        uint64_t used;
+
+        begin_limited(story, 0);
+        write_keys("stays", cases[i].staying, cases[i].staying, cases[i].size);
+        write_keys("goes", cases[i].going, cases[i].going, cases[i].size);
+        story_meet(world);
+        restart_with(LIMIT);
+        world_run(world, STORY_MINUTE_MS);
+        used = room_now().used;
+        assert_int_equal(try_key("after", 0, 1), GOSSIP_ERR_FULL);
+        write_keys("absent", 500, 500, 0);
+        assert_int_equal(room_now().used, used);
+        assert_in_range(count_pruned(), 0, 1);
+        assert_int_equal(host_room(world_gossip(world, OWNER)).volume_lacks, 0);
+        write_keys("goes", cases[i].going, cases[i].going, 0);
+        require_writes();
+        story_end(story);
+    }
+}
+GUARD(deleting_values_that_do_not_fit_is_a_way_out, WORLD_SQLITE)
+
+static void volume_that_lacks_room_says_how_much(struct story *story)
+{
+    uint64_t lacks;
+
+    begin_grown(story, 0, 2000, 1000);
+    world_stop(world, OWNER);
+    world_start(world, OWNER);
+    world_fill_disk(world, OWNER, 20 * KIB);
+    restart_with(LIMIT);
+    world_run(world, STORY_MINUTE_MS);
+    lacks = host_room(world_gossip(world, OWNER)).volume_lacks;
+    assert_in_range(lacks, 1, room_now().used);
+    assert_int_equal(try_key("after", 0, 1), GOSSIP_ERR_FULL);
+    world_fill_disk(world, OWNER, lacks);
+    require_writes();
+    story_end(story);
+}
+GUARD(volume_that_lacks_room_says_how_much, WORLD_SQLITE)
+
+/* The node ends at a sync, which has saved what the seed decides. Then the power fails. */
+static void crash_at_any_sync_loses_nothing(struct story *story)
+{
+    uint64_t crashes = 0;
+
+    for (uint64_t sync = 1; crashes + 1 == sync; sync++) {
+        begin_grown(story, 0, 300, 900);
+        restart_with(LIMIT);
+        world_fail_disk(world, OWNER, VIRTUAL_SYNC, sync, UINT64_MAX);
+        assert_true(world_run_until(world, has_crashed_or_is_within_limit, STORY_HOUR_MS));
+        crashes += world_state(world, OWNER) != WORLD_UP;
+        world_kill(world, OWNER, (enum virtual_damage)(sync % VIRTUAL_DAMAGES));
+        world_fail_disk(world, OWNER, VIRTUAL_SYNC, 0, 0);
+        world_start(world, OWNER);
+        require_writes();
+        story_end(story);
+    }
+    assert_true(crashes > 5);
+}
+GUARD(crash_at_any_sync_loses_nothing, WORLD_SQLITE)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DEAR_STORY_TEST(store_prunes_down_and_keeps_the_usual_history),
+        DEAR_STORY_TEST(no_compaction_follows_at_once),
+        STORY_TEST(limit_at_about_the_present_size),
+        STORY_TEST(deletes_do_not_enlarge_a_store_whose_values_fit),
+        DEAR_STORY_TEST(deleting_values_that_do_not_fit_is_a_way_out),
+        STORY_TEST(volume_that_lacks_room_says_how_much),
+        DEAR_STORY_TEST(crash_at_any_sync_loses_nothing),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
