@@ -23,13 +23,12 @@ void telling_clear(struct telling *telling);
 typedef const char *explainer(const struct subject *subject, struct telling *telling);
 
 /* For a problem that the node has. */
-explainer cause_of_eviction, cause_of_read_only, cause_of_running_twice, cause_of_refused_tokens,
-    cause_of_gap, cause_of_being_alone, cause_of_stamps;
+explainer cause_of_eviction, cause_of_running_twice, cause_of_refused_tokens, cause_of_gap,
+    cause_of_being_alone, cause_of_stamps;
 
 /* For a warning: NULL if the node does not have it. */
-explainer cause_of_lost_directory, cause_of_hidden_writes, cause_of_low_disk, cause_of_clocks,
-    cause_of_callers, cause_of_limit, cause_of_revocations, cause_of_budget, cause_of_holding_back,
-    cause_of_authors;
+explainer cause_of_lost_directory, cause_of_hidden_writes, cause_of_clocks, cause_of_callers,
+    cause_of_revocations, cause_of_budget, cause_of_holding_back, cause_of_authors;
 
 /* The whole sentence about the member that is set already: "shop is stuck: it lacks ...". NULL if
  * that is no reason for a warning. */
@@ -37,8 +36,5 @@ explainer cause_of_progress;
 
 /* The same for the one member of whom somebody should know first. */
 explainer cause_of_any_progress;
-
-/* Whether a volume is short of room for a store, whose limit is 0 if it has none. */
-bool cause_is_disk_low(struct shown_volume volume, const struct gossip_room *room);
 
 #endif

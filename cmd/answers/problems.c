@@ -6,6 +6,7 @@
 #include "cmd/answers/advice.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
+#include "cmd/answers/shortage.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/host.h"
 

@@ -4,8 +4,9 @@
 #ifndef CMD_FULL_DISK_H
 #define CMD_FULL_DISK_H
 
-#define FULL_DISK        "the disk is full"
-#define FULL_DISK_REMEDY "free some space, or prune; the node then goes on by itself"
+#define FULL_DISK "the disk is full"
+#define FULL_DISK_REMEDY                                                                           \
+    "free some space, or ask `gossip status` what else helps; the node then goes on by itself"
 
 /* A node treats this like a full disk. */
 #define NO_DESCRIPTOR_REMEDY                                                                       \

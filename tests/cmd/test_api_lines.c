@@ -163,10 +163,10 @@ static void test_results_that_fail(void **state)
             result.error = GOSSIP_ERR_FULL;
         assert_int_equal(api_result(node->api, &result, true, &response), i == 2);
     }
-    assert_answer(
-        response, 507, EXIT_NO,
-        "n1:1\n{\"error\":\"the disk is full; the event was not written\",\"hint\":"
-        "\"free some space, or prune; the node then goes on by itself\",\"line\":2}\nn1:3\n");
+    assert_answer(response, 507, EXIT_NO,
+                  "n1:1\n{\"error\":\"the disk is full; the event was not written\",\"hint\":"
+                  "\"free some space, or ask `gossip status` what else helps; the node then goes "
+                  "on by itself\",\"line\":2}\nn1:3\n");
 
     response = post_lines(node, "a\nb\nc", 5, PLAIN);
     assert_int_equal(gossip_run(node->gossip), GOSSIP_OK);

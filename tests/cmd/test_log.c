@@ -220,7 +220,8 @@ static void test_notices(void **state)
          "level=warn event=future-stamp node=n2 address=127.0.0.1:7002 dot=n2#ab12:3 "
          "ahead_ms=60000"},
         {GOSSIP_NOTICE_DISK_FULL, 0,
-         "level=error event=disk-full next=\"free some space, or prune; the node then goes on by "
+         "level=error event=disk-full next=\"free some space, or ask `gossip status` what else "
+         "helps; the node then goes on by "
          "itself\""},
         {GOSSIP_NOTICE_DISK_FREED, 0, "level=info event=disk-freed"},
         {GOSSIP_NOTICE_NO_MEMORY, 0, "level=warn event=no-memory"},

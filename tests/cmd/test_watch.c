@@ -540,6 +540,16 @@ static void test_idle_time_finishes_a_count_of_keys(void **state)
         api_count(node->api);
     assert_true(census->has_count);
     assert_int_equal(census->count.keys, 2);
+
+    /* A count is old if a write has come after its start, even if it has only just ended. */
+    assert_int_equal(census_go_on(census, node->gossip)->age_ms, 0);
+    write_key(node, "a", NULL);
+    census->so_far = (struct key_count){.keys = 1};
+    strcpy(census->after, "a");
+    assert_true(census_go_on(census, node->gossip)->age_ms > 0);
+    assert_int_equal(census->count.keys, 2);
+    assert_int_equal(census_go_on(census, node->gossip)->age_ms, 0);
+    assert_int_equal(census->count.keys, 1);
     destroy_world(world);
 }
 

@@ -285,6 +285,129 @@ class DiskTest(RetentionFixture):
         self.init(name, self.path(name + "-volume/node"), None if name == "a" else self.path("a/cluster.key"))
         os.symlink(name + "-volume/node", self.path(name))
 
+    def load(self, prefix, keys, size, turn=0):
+        return self.call("a", "load", "-", stdin=b"key,value\n" + b"".join(b"%s%d,%0*d\n" % (prefix, key, size, turn) for key in range(keys)))
+
+    def status_with(self, words):
+        wait_until(lambda: words in self.do("a", "status"), f"status says {words}")
+        return self.do("a", "status")
+
+    def restart(self, node, *options):
+        node.end()
+        return self.up("a", *options)
+
+    def resize(self, size):
+        subprocess.run(["mount", "-o", f"remount,size={size}", self.path("a-volume")], check=True)
+
+    def wait_for_writes(self):
+        wait_until(lambda: self.call("a", "put", "k", "v").code == OK, "writes again")
+
+    @with_mounts
+    def test_a_limit_is_advised_only_if_the_volume_holds_it(self):
+        self.mount("a", 8 * MIB)
+        node = self.up("a", *LIMIT)
+        self.check(self.load(b"k", 40, 40000), OK)
+        wait_until(lambda: self.one("a", "status")["disk"]["values"] > 40 * 40000, "all values are counted")
+        said = self.status_with("the volume has no room for a limit that would do")
+        self.resize(8 * MIB + int(float(re.search(r"enlarge the volume by ([\d.]+) MB", said)[1]) * 1e6))
+        whole = int(re.search(r"a limit of (\d+)MiB would do", self.do("a", "status"))[1])
+        self.resize(whole * MIB * 3 // 4)
+        less = int(re.search(r"a limit of (\d+)MiB would do", self.do("a", "status"))[1])
+        self.assertLessEqual(less, whole * 3 // 4)
+        self.restart(node, "--store-max", f"{less}MiB")
+        for turn in range(2 * less):
+            self.check(self.load(b"k", 40, 40000, turn), OK)
+        self.assertNotIn("warning", self.do("a", "status"))
+
+    @with_mounts
+    def test_a_reached_limit_is_no_full_disk(self):
+        self.mount("a", 64 * MIB)
+        node = self.up("a")
+        self.check(self.load(b"k", 9000, 200), OK)
+        self.restart(node, *LIMIT)
+        self.assertIn("delete values, or raise the limit", self.status_with("values fill it"))
+        for words in ["put", "k", "v"], ["delete", "absent"], ["prune", *ALL]:
+            result = self.call("a", *words)
+            self.assertEqual((result.code, "--store-max" in result.err, "disk is full" in result.err), (NO, True, False), result)
+        self.resize(8 * MIB)
+        self.assertIn("delete values, or enlarge the volume, then raise the limit", self.do("a", "status"))
+        self.resize(64 * MIB)
+        self.do("a", "delete", "--prefix", "k")
+        self.wait_for_writes()
+        wait_until(lambda: self.size("a") <= 4 * MIB, "the files are within the limit")
+
+    @with_mounts
+    def test_a_late_limit_names_the_room_that_it_needs(self):
+        self.mount("a", 64 * MIB)
+        node = self.up("a")
+        self.check(self.load(b"setting", 2500, 2), OK)
+        self.write("a", 400, 10000)
+        node.end()
+        with self.only_free("a-volume", 100000):
+            self.up("a", *LIMIT)
+            said = self.status_with("its volume lacks the room to prune it")
+            self.resize(64 * MIB + int(float(re.search(r"free ([\d.]+) MB on the node's volume", said)[1]) * 1e6))
+            self.wait_for_writes()
+        self.assertEqual(len(self.do("a", "keys", "setting").split()), 2500)
+
+    def fill(self, write):
+        for turn in range(999):
+            if write(turn).code != OK:
+                return self.status_with("the disk is full")
+        self.fail("the volume never fills")
+
+    @with_mounts
+    def test_the_prune_that_a_full_disk_advises_frees_room(self):
+        self.mount("a", 12 * MIB)
+        self.up("a", "--keep", "30d")
+        said = self.fill(lambda turn: self.load(b"k", 20, 5000, turn))
+        self.do("a", "prune", "--keep", re.search(r"`gossip prune --keep (\d+)", said)[1])
+        self.wait_for_writes()
+        self.check(self.load(b"k", 200, 5000), OK)
+
+    @with_mounts
+    def test_no_pruning_is_advised_for_a_store_of_values(self):
+        self.mount("a", 16 * MIB)
+        self.up("a")
+        said = self.fill(lambda turn: self.load(b"k%d/" % turn, 20, 5000))
+        self.assertNotRegex(said, "gossip prune|--store-max 30%")
+
+    @with_mounts
+    def test_no_prune_is_advised_while_a_member_lacks_all(self):
+        self.mount("a", 12 * MIB)
+        _, b = self.pair()
+        b.end()
+        self.status_with("unheard")
+        self.assertNotIn("gossip prune", self.fill(lambda turn: self.load(b"k", 20, 5000, turn)))
+
+    @with_mounts
+    def test_the_share_that_a_low_disk_advises_is_reached(self):
+        self.mount("a", 20 * MIB)
+        node = self.up("a")
+        self.check(self.load(b"setting", 500, 2), OK)
+        while "--store-max 30%" not in self.do("a", "status"):
+            self.check(self.load(b"k", 20, 10000), OK)
+        self.restart(node, "--store-max", "30%")
+        self.wait_for_writes()
+        wait_until(lambda: self.size("a") <= 6 * MIB, "the files are within the limit")
+        self.assertNotIn("warning", self.do("a", "status"))
+
+    def test_an_old_store_that_cannot_shrink_says_so(self):
+        node = self.up("a")
+        self.write("a", 900, 10000)
+        node.end()
+        with contextlib.closing(sqlite3.connect(self.path("a/store.db"))) as store:
+            store.executescript("PRAGMA auto_vacuum = NONE; VACUUM")
+        limit = "--store-max", "10MiB"
+        node = self.up("a", *limit)
+        self.status_with("run `gossip compact")
+        node.end()
+        self.do("a", "compact")
+        self.up("a", *limit)
+        self.wait_for_writes()
+        self.assertLessEqual(self.size("a"), 10 * MIB)
+        self.assertNotIn("warning", self.do("a", "status"))
+
     @with_mounts
     def test_repairs_with_little_room(self):
         """Each either fails and changes nothing, or leaves a whole store."""

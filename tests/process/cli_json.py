@@ -50,7 +50,7 @@ RUNNING = [
     ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor used_before used"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
+                    "standing epochs cuts held peers progress outruns_budget alarms keys conflicts count_age_ms "
                     "strangers restorable leaving datagrams counters budgets disk floor pruning renewals "
                     "renewals_held transport joins verdict running_ms push_limit holds_cluster_key volume"]),
     ("top", "", ["node version started_ms time_ms summary problems warnings verdict kept files limit rates members authors clock next sample events"]),

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "cmd/answers/problems.h"
+#include "cmd/answers/shortage.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/host.h"
 

@@ -8,6 +8,13 @@
 
 #include "cmd/answers/subject.h"
 
+/* When a count began. */
+struct census_start {
+    uint64_t ms;
+    uint64_t delivery; /* The last one. */
+    uint64_t changes;  /* How many floors and records there were. */
+};
+
 /* All zero: nothing is counted yet. */
 struct census {
     bool has_count;
@@ -15,8 +22,8 @@ struct census {
     struct key_count so_far;
     char
         after[GOSSIP_VALUE_KEY_MAX + 1]; /* The last key of so_far; empty: no count is under way. */
-    uint64_t delivery;                   /* The last one, when the count began, */
-    uint64_t changes;                    /* and how many floors and records there were. */
+    struct census_start start;           /* Of so_far, */
+    struct census_start counted;         /* and of count. */
     uint64_t idle_ms;                    /* The idle time that this count has taken. */
     uint64_t due_ms;                     /* Use no idle time before then. */
 };

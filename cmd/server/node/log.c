@@ -435,7 +435,8 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
                                                 : FULL_DISK_REMEDY;
     case GOSSIP_NOTICE_LIMIT_NEAR:
     case GOSSIP_NOTICE_LIMIT_PRUNES:
-        return "gossip status shows who lacks old events; to keep more of them, raise --store-max";
+        return "gossip status shows who lacks old events; to keep more of them, raise --store-max "
+               "if the volume has room";
     case GOSSIP_NOTICE_LIMIT_REACHED:
         return "gossip status says why no more is pruned, and what helps";
     case GOSSIP_NOTICE_TTL_DAMAGED:
