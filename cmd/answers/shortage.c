@@ -41,9 +41,10 @@ static uint64_t limit_most(const struct subject *subject, const struct gossip_ro
 #define SHOWN_FULL(cause, remedy)                                                                  \
     ((struct shown_full){cause, cause "; the event was not written", remedy})
 
-#define GOES_ON       "; the node then goes on by itself"
-#define VOLUME_REMEDY "free as much space as `gossip status` names" GOES_ON
-#define RAISE_LIMIT   "raise the limit and restart (a share in % is measured only at a start)"
+#define FREE_OR_ENLARGE "free some space or enlarge the volume"
+#define GOES_ON         "; the node then goes on by itself"
+#define VOLUME_REMEDY   "free as much space as `gossip status` names" GOES_ON
+#define RAISE_LIMIT     "raise the limit and restart (a share in % is measured only at a start)"
 
 /* The remedy has RAISE_LIMIT between its two parts. */
 #define SHOWN_AT_LIMIT(can_raise, cause, before, after)                                            \
@@ -109,7 +110,7 @@ static struct shown_full explain_limit(const struct subject *subject,
             can_raise, "--store-max leaves no room beside values and other files",
             "move other files out of the node's directory, write smaller events, or ", "");
     /* Deletes at other nodes come after the puts that do not fit here. */
-    if (host_health(subject->gossip, own, &health) == GOSSIP_OK &&
+    if (!more.is_over && host_health(subject->gossip, own, &health) == GOSSIP_OK &&
         health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
         return SHOWN_AT_LIMIT(
             can_raise, "the store is at --store-max, values fill it, and more events wait", "",
@@ -162,6 +163,35 @@ static bool is_store_small(const struct subject *subject)
            room.files < volume.size / 10;
 }
 
+/* How many of the newest events stay for other members. */
+struct held {
+    uint64_t lacked;    /* By some member that is not absent. */
+    uint64_t only_here; /* By all. */
+};
+
+static struct held count_held(const struct subject *subject)
+{
+    uint64_t all = subject_events_kept(subject);
+    struct held held = {0, UINT64_MAX};
+    struct gossip_member member;
+
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
+        struct gossip_health health = {.size = sizeof(health)};
+        uint64_t lacks = member.hold == GOSSIP_HOLD_OLD || !member.has ? all : member.lacks;
+
+        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
+            continue;
+        /* After a failed save the node has forgotten what its members have. */
+        if (member.hold == GOSSIP_HOLD_UNKNOWN && host_health(subject->gossip, i, &health) >= 0 &&
+            health.progress < GOSSIP_PROGRESS_BEHIND)
+            lacks = 0;
+        held.lacked = most(held.lacked, member.hold == GOSSIP_HOLD_NONE ? 0 : lacks);
+        held.only_here = least(held.only_here, lacks);
+    }
+    held.only_here = held.only_here == UINT64_MAX ? 0 : held.only_here;
+    return held;
+}
+
 const char *cause_of_low_disk(const struct subject *subject, struct telling *telling)
 {
     struct shown_volume volume;
@@ -176,14 +206,18 @@ const char *cause_of_low_disk(const struct subject *subject, struct telling *tel
                units_write_size(room.files).text);
     if (is_store_small(subject))
         return "free some space: files other than the node's fill its volume";
-    share = volume.size / 100 * ADVISED_PERCENT;
-    if (share < GOSSIP_STORE_MAX_LEAST || (room.limit > 0 && room.limit <= share) ||
-        host_used_after_pruning(subject->gossip, room.used, subject_events_kept(subject)) >
-            share / QUIET_PART)
-        return "free some space or enlarge the volume";
-    return "free some space or enlarge the volume, or restart with --store-max 30%: the node then "
-           "prunes old events to stay within that share of the volume, and keeps all present "
-           "values";
+    share = volume.size / 100 * ADVISED_PERCENT / MIB * MIB;
+    if (share < GOSSIP_STORE_MAX_LEAST || share > limit_most(subject, &room))
+        return FREE_OR_ENLARGE;
+    if (room.limit > 0 && room.limit <= share + MIB)
+        return FREE_OR_ENLARGE; /* It has about that limit already. */
+    if (count_held(subject).only_here > subject_events_kept(subject) / QUIET_PART)
+        return FREE_OR_ENLARGE; /* No limit prunes those. */
+    if (host_used_after_pruning(subject->gossip, room.used, subject_events_kept(subject)) >
+        share / QUIET_PART)
+        return FREE_OR_ENLARGE;
+    return FREE_OR_ENLARGE ", or restart with --store-max 30%: the node then prunes old events to "
+                           "stay within that share of the volume, and keeps all present values";
 }
 
 const char *cause_of_limit(const struct subject *subject, struct telling *telling)
@@ -229,34 +263,12 @@ const char *cause_of_limit(const struct subject *subject, struct telling *tellin
                                     : "delete values, or raise the limit";
 }
 
-/* How many of the newest events `prune` would leave, since a member lacks them, or all do. */
-static uint64_t count_held(const struct subject *subject)
-{
-    uint64_t held = 0;
-    uint64_t only_here = UINT64_MAX;
-    struct gossip_member member;
-
-    for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        struct gossip_health health = {.size = sizeof(health)};
-        uint64_t lacks = member.hold == GOSSIP_HOLD_OLD || !member.has ? UINT64_MAX : member.lacks;
-
-        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
-            continue;
-        /* After a failed save the node has forgotten what its members have. */
-        if (member.hold == GOSSIP_HOLD_UNKNOWN && host_health(subject->gossip, i, &health) >= 0 &&
-            health.progress < GOSSIP_PROGRESS_BEHIND)
-            lacks = 0;
-        held = most(held, member.hold == GOSSIP_HOLD_NONE ? 0 : lacks);
-        only_here = least(only_here, lacks == UINT64_MAX ? lacks - 1 : lacks);
-    }
-    return most(held, only_here == UINT64_MAX ? 0 : only_here);
-}
-
 /* A number for `prune --keep` that frees room, and leaves much history. 0: there is none. */
 static uint64_t find_keep(const struct subject *subject, const struct gossip_room *room)
 {
     uint64_t events = subject_events_kept(subject);
-    uint64_t held = most(count_held(subject), 1);
+    struct held staying = count_held(subject);
+    uint64_t held = most(most(staying.lacked, staying.only_here), 1);
     const uint64_t keeps[] = {most(events / 2, held), held};
 
     for (size_t i = 0; i < sizeof(keeps) / sizeof(keeps[0]); i++) {

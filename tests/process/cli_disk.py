@@ -336,6 +336,18 @@ class DiskTest(RetentionFixture):
         self.wait_for_writes()
         wait_until(lambda: self.size("a") <= 4 * MIB, "the files are within the limit")
 
+    def test_deleting_is_a_way_out_while_a_peer_writes(self):
+        a, b = self.pair()
+        self.check(self.load(b"k/", 600, 8000), OK)
+        self.follow("b", "a")
+        a.end()
+        self.do("b", "put", "other", "value")
+        self.up("a", *LIMIT, join=b)
+        self.assertIn("delete values, or raise", self.status_with("values fill it"))
+        self.do("a", "delete", "--prefix", "k/")
+        self.wait_for_writes()
+        self.follow("a", "b")
+
     @with_mounts
     def test_a_late_limit_names_the_room_that_it_needs(self):
         self.mount("a", 64 * MIB)
@@ -350,17 +362,18 @@ class DiskTest(RetentionFixture):
             self.wait_for_writes()
         self.assertEqual(len(self.do("a", "keys", "setting").split()), 2500)
 
-    def fill(self, write):
-        for turn in range(999):
-            if write(turn).code != OK:
-                return self.status_with("the disk is full")
-        self.fail("the volume never fills")
+    def fill(self, write, words="the disk is full"):
+        """A full node tries again now and then, and has to index its keys before it can advise."""
+        for turn in range(9999):
+            if write(turn).code != OK and self.call("a", "keys").code == OK and words in (said := self.do("a", "status")):
+                return said
+        self.fail(f"status never says {words}")
 
     @with_mounts
     def test_the_prune_that_a_full_disk_advises_frees_room(self):
         self.mount("a", 12 * MIB)
         self.up("a", "--keep", "30d")
-        said = self.fill(lambda turn: self.load(b"k", 20, 5000, turn))
+        said = self.fill(lambda turn: self.load(b"k", 20, 5000, turn), "gossip prune")
         self.do("a", "prune", "--keep", re.search(r"`gossip prune --keep (\d+)", said)[1])
         self.wait_for_writes()
         self.check(self.load(b"k", 200, 5000), OK)
@@ -387,10 +400,21 @@ class DiskTest(RetentionFixture):
         self.check(self.load(b"setting", 500, 2), OK)
         while "--store-max 30%" not in self.do("a", "status"):
             self.check(self.load(b"k", 20, 10000), OK)
+        self.resize(40 * MIB)
+        with self.only_free("a-volume", MIB):
+            self.assertIn("free some space", self.do("a", "status"))
+            self.resize(100 * MIB)
+            with open(self.path("a-volume/more"), "wb") as file:
+                os.posix_fallocate(file.fileno(), 0, 60 * MIB)
+            self.assertNotIn("30%", self.status_with("the disk runs low"))
+            os.unlink(file.name)
+        self.resize(20 * MIB)
         self.restart(node, "--store-max", "30%")
         self.wait_for_writes()
         wait_until(lambda: self.size("a") <= 6 * MIB, "the files are within the limit")
         self.assertNotIn("warning", self.do("a", "status"))
+        with self.only_free("a-volume", 100000):
+            self.assertNotIn("30%", self.status_with("the disk runs low"))
 
     def test_an_old_store_that_cannot_shrink_says_so(self):
         node = self.up("a")

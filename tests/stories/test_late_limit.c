@@ -113,7 +113,7 @@ static void store_prunes_down_and_keeps_the_usual_history(struct story *story)
         require_writes();
         history = world_gossip(world, OWNER)->node->delivery - count_pruned();
         usual = i == 0 ? history : usual;
-        assert_in_range(history, usual / 2, UINT64_MAX);
+        assert_in_range(history, usual / 3 * 2, usual / 2 * 3);
         story_end(story);
     }
 }
@@ -193,6 +193,18 @@ static void deleting_values_that_do_not_fit_is_a_way_out(struct story *story)
 }
 GUARD(deleting_values_that_do_not_fit_is_a_way_out, WORLD_SQLITE)
 
+static void restart_of_a_full_store_refuses_no_delete(struct story *story)
+{
+    begin_limited(story, LIMIT);
+    write_keys("fills", 1000, 1000, 3000);
+    restart_with(LIMIT);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(try_key("after", 0, 1), GOSSIP_ERR_FULL);
+    assert_int_equal(try_key("absent", 0, 0), GOSSIP_OK);
+    story_end(story);
+}
+GUARD(restart_of_a_full_store_refuses_no_delete, WORLD_SQLITE)
+
 static void volume_that_lacks_room_says_how_much(struct story *story)
 {
     uint64_t lacks;
@@ -206,6 +218,7 @@ static void volume_that_lacks_room_says_how_much(struct story *story)
     lacks = host_room(world_gossip(world, OWNER)).volume_lacks;
     assert_in_range(lacks, 1, room_now().used);
     assert_int_equal(try_key("after", 0, 1), GOSSIP_ERR_FULL);
+    assert_int_equal(try_key("conf", 0, 0), GOSSIP_ERR_FULL);
     world_fill_disk(world, OWNER, lacks);
     require_writes();
     story_end(story);
@@ -241,6 +254,7 @@ int main(void)
         STORY_TEST(limit_at_about_the_present_size),
         STORY_TEST(deletes_do_not_enlarge_a_store_whose_values_fit),
         DEAR_STORY_TEST(deleting_values_that_do_not_fit_is_a_way_out),
+        STORY_TEST(restart_of_a_full_store_refuses_no_delete),
         STORY_TEST(volume_that_lacks_room_says_how_much),
         DEAR_STORY_TEST(crash_at_any_sync_loses_nothing),
     };

@@ -24,14 +24,15 @@
  *   full     About one step is left (room.is_full), and that is kept for the events of peers. A
  *            write waits while pruning makes progress. Else it fails. Deletes go on.
  *   over     The store has not been below its level since the start, and it is blocked or far too
- *            large. So its limit is new or lower, and leaves no room for what pruning adds. The
- *            start may then exceed the limit, and so may one of two ways down: slices if the values
- *            fit, and otherwise the deletes that remove a value.
+ *            large. Usually its limit is new or lower, and leaves no room for what pruning adds.
+ *            The start may then exceed the limit, and so may one of two ways down: slices if the
+ *            values fit, and otherwise the deletes that remove a value.
  */
 #ifndef GOSSIP_QUOTA_H
 #define GOSSIP_QUOTA_H
 
 #include "gossip/library/disk/thresholds.h"
+#include "gossip/node.h"
 #include "gossip/retention.h"
 
 enum blockage {
@@ -72,7 +73,7 @@ struct quota {
     /* A limit that is new or lower. */
     bool has_fitted; /* The store has been at or below its level in this process. */
     bool is_over;
-    bool needs_deletes;    /* As in struct space. */
+    enum deletes deletes;  /* As in struct space. */
     uint64_t volume_lacks; /* As in struct host_room. */
 
     /* What others are told. */

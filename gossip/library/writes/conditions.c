@@ -47,7 +47,7 @@ static uint64_t end_ms(const struct gossip *gossip, const struct publication *pu
 static uint64_t wait_end_ms(const struct gossip *gossip, const struct publication *publication,
                             uint64_t judged_ms)
 {
-    if (!is_conditional(publication))
+    if (!is_conditional(publication) || readiness_excuses(gossip->node, publication->terms))
         return 0;
     return least(end_ms(gossip, publication),
                  publication->terms->needs_values ? UINT64_MAX : judged_ms);

@@ -101,6 +101,10 @@ bool readiness_has_values(const struct gossip_node *node);
  * answered for options.alone_after_ms. UINT64_MAX while one answers. */
 uint64_t readiness_judges_from_ms(const struct gossip_node *node);
 
+/* Whether this conditional write need not wait for values. A store that is above its limit can get
+ * none until deletes have made room. */
+bool readiness_excuses(const struct gossip_node *node, const struct publish_terms *terms);
+
 /* Whether the condition of a write may be judged now; true if it has none. terms may be NULL. */
 bool readiness_may_judge(const struct gossip_node *node, const struct publish_terms *terms);
 
