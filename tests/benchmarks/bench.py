@@ -126,6 +126,12 @@ class Bench(unittest.TestCase):
             self.assertRegex(tables, row + r".*\d of the other build")
         self.assert_nothing_is_left()
 
+    def test_random_stores(self) -> None:
+        with self.start("--against", BUILD, "steady") as process:
+            output, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        self.assertRegex(output, r"written for a put in random stores: median\D+\d")
+
     def test_slow_disk(self) -> None:
         with self.start("slow-disk") as process:
             tables, errors = process.communicate()

@@ -16,6 +16,7 @@ import crowd
 import everyday
 import jetstream
 import links
+import random_stores
 import redis_streams
 import large_store
 import serf
@@ -56,6 +57,7 @@ class Sizes:
     work_ms: int = 1000  # which does each kind of work for so long.
     renewals: int = 300
     steady_seconds: int = 180  # Of writing, before the steady state is measured.
+    random_stores: range = range(1, 41)  # Their seeds.
     shaped_seconds: int = 8  # What a shaped link needs for the data.
     links: str = "^(?!.* 100000 )"  # The rows of links.py: up to 10 Mbit/s.
     access_nodes: int = 30  # The largest cluster with access links.
@@ -63,7 +65,7 @@ class Sizes:
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
               crowd=5, ends=1, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
-              shaped_seconds=2, steady_seconds=2,
+              shaped_seconds=2, steady_seconds=2, random_stores=range(15, 16),
               access_nodes=2, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
@@ -123,6 +125,8 @@ PARTS = {
         Column("processor time of all nodes for a put", "µs", "etcd"),
         Column("written for a put at one node", "kB", "etcd"),
         Column("longest wait of a put", "ms", "etcd"),
+        *(Column(f"written for a put in {stores}: {figure}", "kB")
+          for stores in ("random stores", "those without a warning") for figure in ("median", "worst")),
     ]),
     "everyday": Part("Everyday work", list(EVERYDAY_COLUMNS.values())),
     "bulk": Part("Many values", [
@@ -328,7 +332,9 @@ def of_steady(kind: type[cluster.Cluster], **packages: str) -> Callable[[Context
         os.sync()
         with kind(context.programs, context.directory) as nodes:
             nodes.start()
-            return steady.measure(nodes, context.sizes.steady_seconds)
+            figures = steady.measure(nodes, context.sizes.steady_seconds)
+        seeds = context.sizes.random_stores if kind is steady.Keeping else ()
+        return figures + random_stores.measure(context.programs, context.directory, seeds)
     return measure
 
 
