@@ -370,7 +370,6 @@ STORY_OF_DISKS(joiner_may_lack_a_deleted_key)
 static void require_found(struct story *story)
 {
     world_read_all(story->world);
-    if (story->seed < 3)
     assert_int_equal(world_violation(story->world)->invariant, INVARIANT_VALUES);
     world_destroy(story->world);
     story->world = NULL;
