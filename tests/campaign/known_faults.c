@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "gossip/base/least.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/retention.h"
@@ -128,46 +127,10 @@ static bool false_addresses_are_soon_forgotten(struct story *story)
     return !has_false_addresses(world, site_node(world));
 }
 
-/* A line of 16 kbit/s that queues nothing, from OWNER to OTHER. */
-struct policer {
-    struct world *world;
-    uint64_t empty_ms; /* When its bucket was empty, had nothing been taken out since. */
-};
-
-static bool police(void *context, unsigned from, unsigned to,
-                   const struct gossip_datagram *datagram)
-{
-    enum { BYTES_A_MS = 2, BUCKET_MS = 2000 };
-    struct policer *policer = context;
-    uint64_t now_ms = world_now(policer->world);
-    uint64_t empty_ms = most(policer->empty_ms, now_ms - BUCKET_MS) +
-                        (datagram->size + VIRTUAL_HEADER_SIZE) / BYTES_A_MS;
-
-    if (from != OWNER || to != OTHER)
-        return false;
-    if (empty_ms <= now_ms)
-        policer->empty_ms = empty_ms;
-    return empty_ms > now_ms;
-}
-
+/* A line of 8 kbit/s could carry about 250 of these events. */
 static bool catch_up_passes_a_policer(struct story *story)
 {
-    struct world *world = story_begin(story, 2);
-    static struct policer policer;
-    char text[1001] = "";
-
-    memset(text, 'x', sizeof(text) - 1);
-    virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 20});
-    world_run(world, STORY_MINUTE_MS);
-    policer.world = world;
-    world_set_tap(world, police, &policer);
-    for (unsigned i = 0; i < 300; i++)
-        story_tells(world, OWNER, text);
-    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
-    assert_true(world_is_sound(world));
-    printf("%llu events of 300 have arrived\n",
-           (unsigned long long)story_have(world, OTHER, OWNER));
-    return story_have(world, OTHER, OWNER) >= 100;
+    return story_police(story, 1, 5 * (uint64_t)STORY_MINUTE_MS) >= 50;
 }
 
 int main(int argc, char **argv)

@@ -167,6 +167,16 @@ static void new_event_wakes(struct story *story)
     story_end(story);
 }
 
+/* At 16 and 32 kbit/s. Such a line loses nine large datagrams in a row, but their pieces too. */
+static void policed_line_is_not_narrow(struct story *story)
+{
+    for (uint64_t bytes_a_ms = 2; bytes_a_ms <= 4; bytes_a_ms *= 2) {
+        assert_in_range(story_police(story, bytes_a_ms, 3 * (uint64_t)STORY_MINUTE_MS),
+                        64 * (bytes_a_ms - 1), 300);
+        story_end(story);
+    }
+}
+
 #define LINK_STORY(name, seeds)                                                                    \
     static void test_##name(void **state)                                                          \
     {                                                                                              \
@@ -175,6 +185,7 @@ static void new_event_wakes(struct story *story)
     }
 
 LINK_STORY(slow_link_is_filled, 3)
+LINK_STORY(policed_line_is_not_narrow, 5)
 LINK_STORY(first_burst_is_pushed, 3)
 LINK_STORY(heavy_loss, 3)
 LINK_STORY(rate_is_capped, 3)
@@ -186,10 +197,15 @@ LINK_STORY(new_event_wakes, STORY_SEEDS)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(slow_link_is_filled),      STORY_TEST(heavy_loss),
-        STORY_TEST(rate_is_capped),           STORY_TEST(steady_writer),
-        STORY_TEST(large_datagrams_are_lost), DEAR_STORY_TEST(false_acks),
-        STORY_TEST(new_event_wakes),          STORY_TEST(first_burst_is_pushed),
+        STORY_TEST(slow_link_is_filled),
+        STORY_TEST(heavy_loss),
+        STORY_TEST(rate_is_capped),
+        STORY_TEST(steady_writer),
+        STORY_TEST(large_datagrams_are_lost),
+        DEAR_STORY_TEST(false_acks),
+        STORY_TEST(policed_line_is_not_narrow),
+        STORY_TEST(new_event_wakes),
+        STORY_TEST(first_burst_is_pushed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
