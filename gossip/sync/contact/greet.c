@@ -180,7 +180,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     liveness_note_met(node, peer);
     peer_note_heard(peer, node->now_ms);
     if (peer->state != GOSSIP_PEER_ALIVE) {
-        neighbours_note_alive(node);
+        neighbours_note_alive(node, peer);
         peer_note_alive(&node->peers, peer, node->now_ms);
     }
     peer_stir(&node->peers, peer);
