@@ -69,8 +69,11 @@ static int count_receipts(struct world *world,
     struct gossip *gossip = world_gossip(world, LAST);
     struct gossip_dot dot = {gossip_self(gossip), story_tells(world, LAST, "y")};
 
-    world_ask_members(world, LAST);
-    world_run(world, 10 * STORY_SECOND_MS);
+    /* Each question brings the news one hop nearer, so a program that waits asks again. */
+    for (unsigned i = 0; i < 2; i++) {
+        world_ask_members(world, LAST);
+        world_run(world, 5 * STORY_SECOND_MS);
+    }
     return count(gossip, dot);
 }
 
