@@ -214,6 +214,7 @@ static const struct row rows[] = {
     {WARNING_BUDGET, "outruns-budget", .explain = cause_of_budget},
     {WARNING_HOLDING_BACK, "holds-back", .explain = cause_of_holding_back},
     {WARNING_AUTHORS, "authors", .explain = cause_of_authors},
+    {WARNING_MEMBERS, "many-members", .explain = cause_of_members},
     {WARNING_MEMBER, NULL, .explain = cause_of_any_progress},
 };
 _Static_assert(sizeof(rows) / sizeof(*rows) == FINDINGS, "each finding has a row");

@@ -41,6 +41,7 @@ enum finding {
     WARNING_BUDGET,
     WARNING_HOLDING_BACK,
     WARNING_AUTHORS,
+    WARNING_MEMBERS,
     WARNING_MEMBER, /* One is away or behind. It has no word: each member's state has its own. */
     FINDINGS,
 };

@@ -103,7 +103,7 @@ static void look_at_warning(struct troubles *troubles, const struct subject *sub
 static void look_at_node(struct troubles *troubles, const struct subject *subject, struct log *log)
 {
     static const enum finding logged[] = {WARNING_DISK_LOW, WARNING_CLOCK, WARNING_OTHER_CLUSTER,
-                                          WARNING_LIMIT};
+                                          WARNING_LIMIT, WARNING_MEMBERS};
 
     for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++)
         look_at_warning(troubles, subject, logged[i], log);

@@ -1,0 +1,213 @@
+/*
+ * Many nodes that all write, and near nodes behind NATs. All join the first node.
+ */
+#include "cmd/answers/problems.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/host.h"
+#include "gossip/state/targets.h"
+#include "tests/support/by_hand.h"
+
+enum { HUB, WRITER, GONE };
+
+static unsigned alarms;
+
+static void count_alarm(void *context, uint64_t time_ms, const char *line)
+{
+    (void)context;
+    (void)time_ms;
+    alarms += strstr(line, "notices: peer-silent") != NULL;
+}
+
+static struct world *begin_crowd(struct story *story, unsigned nodes, uint32_t latency_ms,
+                                 uint32_t nat_ms, const char *settings)
+{
+    struct world *world =
+        story_begin_with(story, nodes, &(struct world_options){.stopped = true, .unchecked = true});
+    char lines[128];
+
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = latency_ms});
+    snprintf(lines, sizeof(lines), "%sjoin = %s\n", settings, world_name(HUB).text);
+    for (unsigned i = 0; i < nodes; i++) {
+        world_configure(world, i, i == HUB ? settings : lines);
+        if (i != HUB && nat_ms > 0)
+            world_set_nat(world, i, nat_ms);
+        world_start(world, i);
+    }
+    for (unsigned i = 0; i < nodes; i++)
+        story_tells(world, i, "up");
+    world_set_narrator(world, count_alarm, NULL);
+    world_run(world, 6 * (uint64_t)STORY_MINUTE_MS);
+    return world;
+}
+
+static bool all_know_of_a_death(struct world *world)
+{
+    return alarms >= world_nodes(world) - 1;
+}
+
+static void await_news_of_death(struct world *world, uint64_t ms)
+{
+    alarms = 0;
+    world_kill(world, GONE, VIRTUAL_DAMAGE_NONE);
+    assert_true(world_run_until(world, all_know_of_a_death, ms));
+}
+
+static struct gossip_node *node_of(struct world *world, unsigned number)
+{
+    return world_gossip(world, number)->node;
+}
+
+static uint64_t count_duplicates(struct world *world)
+{
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        sum += i == GONE ? 0 : story_stats(world, i).datagrams[GOSSIP_DATAGRAM_DUPLICATE];
+    return sum;
+}
+
+static void few_tell_of_a_death_and_none_passes_the_next_put_on(struct story *story)
+{
+    enum { NODES = 60 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
+    uint64_t duplicates;
+    unsigned lists = 0;
+
+    await_news_of_death(world, 25 * STORY_SECOND_MS);
+    world_run(world, 5 * STORY_SECOND_MS);
+    for (size_t i = 0; i < (size_t)NODES * (NODES - 1); i++)
+        lists += i % NODES != GONE &&
+                 node_of(world, (unsigned)(i % NODES))->peers.items[i / NODES]->spread.id_count > 0;
+    assert_in_range(lists, NODES, 18 * NODES);
+    world_start(world, GONE);
+    world_run(world, 500);
+    duplicates = count_duplicates(world);
+    story_tells(world, GONE, "back");
+    world_run(world, 200);
+    assert_in_range(count_duplicates(world) - duplicates, 0, 2 * NODES);
+    story_end(story);
+}
+
+/* The hub hears of the death from six others, before it would tell anybody. */
+static void quiet_gateway_answers_with_its_list(struct story *story)
+{
+    enum { NODES = 40 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
+    struct gossip_node *node = node_of(world, WRITER);
+
+    node->peers.items[peers_find_node(&node->peers, world_identity(world, GONE)->node)]
+        ->presence.is_closed = true;
+    node_of(world, HUB)->pace.tell_ms = node_of(world, HUB)->now_ms + STORY_HOUR_MS;
+    await_news_of_death(world, 30 * STORY_SECOND_MS);
+    story_end(story);
+}
+
+/* Requests that name authors would add a kilobyte for each peer. */
+static void newly_met_peer_is_asked_about_no_author(struct story *story)
+{
+    enum { NODES = 60, BYTES_A_PEER = 2500 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "");
+    struct gossip_node *node;
+
+    world_stop(world, WRITER);
+    world_start(world, WRITER);
+    story_tells(world, HUB, "so that nobody is in step at once");
+    world_run(world, STORY_MINUTE_MS);
+    node = node_of(world, WRITER);
+    for (size_t i = 0; i < node->peers.count; i++)
+        assert_int_not_equal(node->peers.items[i]->holdings.version, 0);
+    assert_in_range(story_stats(world, WRITER).bytes_sent / NODES, 1, BYTES_A_PEER);
+    story_end(story);
+}
+
+/* Small and large events of a site and of the hub arrive at once, although idle paths have closed.
+ * More than 32 nodes would use relays. */
+static void near_nodes_behind_nats(struct story *story)
+{
+    static const char large[8000];
+    struct world *world =
+        begin_crowd(story, story->seed % 2 ? 8 : 40, story->seed % 4 < 2 ? 2 : 8, 30000, "");
+
+    alarms = 0;
+    for (unsigned turn = 0; turn < 4; turn++) {
+        world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+        assert_true(
+            world_publish(world, turn % 2 ? HUB : WRITER, large, turn < 2 ? 9 : sizeof(large)));
+        world_run(world, STORY_SECOND_MS);
+        assert_true(story_agrees(world));
+    }
+    assert_int_equal(alarms, 0);
+    await_news_of_death(world, 40 * STORY_SECOND_MS);
+    story_end(story);
+}
+
+static void death_on_a_lan_is_no_sign_of_a_nat(struct story *story)
+{
+    enum { NODES = 8 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "");
+    struct gossip_node *node = node_of(world, WRITER);
+
+    node->peers.items[peers_find_node(&node->peers, world_identity(world, GONE)->node)]
+        ->presence.is_closed = true;
+    node->peers.hearing.has_closed = true;
+    await_news_of_death(world, STORY_MINUTE_MS);
+    world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
+    for (unsigned i = 0; i < NODES; i++)
+        assert_true(i == GONE || !(node_of(world, i)->peers.hearing.has_closed ||
+                                   node_of(world, i)->pace.is_remote));
+    story_end(story);
+}
+
+static void more_members_than_addresses_are_told(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    struct gossip *gossip = pause_all(world);
+
+    for (uint64_t count = 1; count <= TARGETS_MAX + 1; count++) {
+        uint8_t seed[GOSSIP_SEED_SIZE] = {0};
+        struct gossip_identity *member;
+        struct telling telling = {0};
+
+        put_fixed(seed, count, 8);
+        assert_int_equal(
+            identity_make(gossip->node->crypto, world_cluster(world), "m", 0, seed, &member),
+            GOSSIP_OK);
+        assert_int_equal(
+            own_records_take(gossip, member->certificate.bytes, member->certificate.size),
+            GOSSIP_OK);
+        gossip_identity_destroy(member);
+        assert_int_equal(cause_of_members(&(struct subject){.gossip = gossip}, &telling) != NULL,
+                         count > TARGETS_MAX);
+        telling_clear(&telling);
+    }
+    story_end(story);
+}
+
+#define CROWD_STORY(name, seeds)                                                                   \
+    static void test_##name(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        story_tell_over(name, WORLD_MEMORY, seeds);                                                \
+    }
+
+CROWD_STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, 2)
+CROWD_STORY(quiet_gateway_answers_with_its_list, 2)
+CROWD_STORY(newly_met_peer_is_asked_about_no_author, 1)
+CROWD_STORY(near_nodes_behind_nats, 4)
+CROWD_STORY(death_on_a_lan_is_no_sign_of_a_nat, 4)
+CROWD_STORY(more_members_than_addresses_are_told, 1)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        DEAR_STORY_TEST(few_tell_of_a_death_and_none_passes_the_next_put_on),
+        DEAR_STORY_TEST(quiet_gateway_answers_with_its_list),
+        DEAR_STORY_TEST(newly_met_peer_is_asked_about_no_author),
+        DEAR_STORY_TEST(near_nodes_behind_nats),
+        STORY_TEST(death_on_a_lan_is_no_sign_of_a_nat),
+        STORY_TEST(more_members_than_addresses_are_told),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
