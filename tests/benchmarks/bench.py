@@ -132,6 +132,12 @@ class Bench(unittest.TestCase):
         self.assertEqual(process.returncode, 0, errors)
         self.assertRegex(output, r"written for a put in random stores: median\D+\d")
 
+    def test_fleet(self) -> None:
+        with self.start("fleet") as process:
+            output, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        self.assertRegex(output, r"a restart of all\D+[1-9]")
+
     def test_slow_disk(self) -> None:
         with self.start("slow-disk") as process:
             tables, errors = process.communicate()

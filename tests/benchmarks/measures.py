@@ -14,6 +14,7 @@ import bulk
 import cluster
 import crowd
 import everyday
+import fleet
 import jetstream
 import links
 import random_stores
@@ -50,6 +51,7 @@ class Sizes:
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
     crowd: int = MANY_NODES
+    fleet_part: int = 1  # The simulated clusters have this part of their nodes.
     ends: int = 3  # How often a node of a registry dies, and stops.
     apart_seconds: int = 40
     keys: int = 1000000
@@ -64,7 +66,7 @@ class Sizes:
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
-              crowd=5, ends=1, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
+              crowd=5, fleet_part=10, ends=1, apart_seconds=2, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
               shaped_seconds=2, steady_seconds=2, random_stores=range(15, 16),
               access_nodes=2, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
@@ -128,6 +130,7 @@ PARTS = {
         *(Column(f"written for a put in {stores}: {figure}", "kB")
           for stores in ("random stores", "those without a warning") for figure in ("median", "worst")),
     ]),
+    "fleet": Part("What one node sends where all nodes write, simulated", [Column(deed, "kB") for deed in fleet.DEEDS]),
     "everyday": Part("Everyday work", list(EVERYDAY_COLUMNS.values())),
     "bulk": Part("Many values", [
         Column("view of 100,000 values, unsorted", "ms", "etcd"),
@@ -336,6 +339,10 @@ def of_steady(kind: type[cluster.Cluster], **packages: str) -> Callable[[Context
         seeds = context.sizes.random_stores if kind is steady.Keeping else ()
         return figures + random_stores.measure(context.programs, context.directory, seeds)
     return measure
+
+
+def of_fleet(count: int) -> Callable[[Context], Figures]:
+    return lambda context: [*fleet.measure(context.programs.parent.parent / "cmd/gossip", count // context.sizes.fleet_part)]
 
 
 def gossip_port(context: Context) -> Figures:
@@ -586,6 +593,7 @@ MEASURES = [
     Measure("steady", "gossip, --store-max 64MiB", of_steady(steady.Limited), "one order of all writes"),
     Measure("steady", "etcd", of_steady(steady.Compacting, etcd="etcd-server", etcdctl="etcd-client"), "signatures"),
     Measure("steady", "NATS", of_steady(cluster.Nats, nats_server="nats-server"), UNSYNCED),
+    *(Measure("fleet", f"gossip, {count} nodes", of_fleet(count)) for count in (50, 100, 200)),
     Measure("everyday", GOSSIP, of_everyday(cluster.Gossip), "one order of all writes"),
     Measure("everyday", "etcd", of_everyday(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
             "signatures"),
