@@ -5,6 +5,7 @@
 #include "gossip/library/admin/own_records.h"
 #include "gossip/library/host.h"
 #include "gossip/state/targets.h"
+#include "gossip/sync/contact/liveness.h"
 #include "tests/support/by_hand.h"
 
 enum { HUB, WRITER, GONE };
@@ -159,6 +160,24 @@ static void death_on_a_lan_is_no_sign_of_a_nat(struct story *story)
     story_end(story);
 }
 
+/* As after a catch-up from a slow source, all have asked each other to pass events on. */
+static void lan_stops_expecting_nats(struct story *story)
+{
+    enum { NODES = 36 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "");
+    struct gossip_node *hub = node_of(world, HUB);
+    struct gossip_node *node = node_of(world, WRITER);
+
+    for (size_t i = 0; i < node->peers.count; i++)
+        node->peers.items[i]->fitness.leans_on_us = hub->peers.items[i]->fitness.leans_on_us = true;
+    world_run(world, 20 * (uint64_t)STORY_MINUTE_MS);
+    for (unsigned i = 0; i < NODES; i++) {
+        assert_false(node_of(world, i)->pace.has_near_nats || node_of(world, i)->pace.is_remote);
+        assert_int_equal(liveness_deadline(node_of(world, i)), UINT64_MAX);
+    }
+    story_end(story);
+}
+
 static void more_members_than_addresses_are_told(struct story *story)
 {
     struct world *world = begin(story, 1);
@@ -196,6 +215,7 @@ CROWD_STORY(quiet_gateway_answers_with_its_list, 2)
 CROWD_STORY(newly_met_peer_is_asked_about_no_author, 1)
 CROWD_STORY(near_nodes_behind_nats, 4)
 CROWD_STORY(death_on_a_lan_is_no_sign_of_a_nat, 4)
+CROWD_STORY(lan_stops_expecting_nats, 2)
 CROWD_STORY(more_members_than_addresses_are_told, 1)
 
 int main(void)
@@ -206,6 +226,7 @@ int main(void)
         DEAR_STORY_TEST(newly_met_peer_is_asked_about_no_author),
         DEAR_STORY_TEST(near_nodes_behind_nats),
         STORY_TEST(death_on_a_lan_is_no_sign_of_a_nat),
+        DEAR_STORY_TEST(lan_stops_expecting_nats),
         STORY_TEST(more_members_than_addresses_are_told),
     };
 
