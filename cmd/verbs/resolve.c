@@ -146,7 +146,7 @@ static enum exit_code draw_wait(const struct resolving *resolving, const struct 
     enum exit_code code = ask(
         &(struct ask){.method = "GET", .path = "/v1/status", .is_passive = true, .answer = &status},
         resolving->line->directory);
-    char *author = code == EXIT_OK ? json_read_author(status.data, status.size) : NULL;
+    char *author = code == EXIT_OK ? json_read_string(status.data, status.size, "author") : NULL;
     size_t size = strcspn(value->dot, ":");
     bool is_own = author && strlen(author) == size && memcmp(author, value->dot, size) == 0;
     uint64_t now = now_wall_ms();
