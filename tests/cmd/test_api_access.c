@@ -7,7 +7,7 @@
 #include "tests/cmd/api_by_hand.h"
 #include "tests/support/by_hand.h"
 
-static void each_socket_has_its_routes(struct story *story)
+STORY(each_socket_has_its_routes, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const allowed[] = {
         [API_WRITER] = " publish put putMany delete ",
@@ -30,9 +30,8 @@ static void each_socket_has_its_routes(struct story *story)
     }
     close_api(story);
 }
-GUARD(each_socket_has_its_routes, WORLD_MEMORY)
 
-static void readers_cannot_crowd_others_out(struct story *story)
+STORY(readers_cannot_crowd_others_out, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const lines[] = {"GET /v1/watch", "GET /v1/view", "GET /v1/wait?clock=n1:9"};
     struct api_response responses[128];
@@ -53,9 +52,8 @@ static void readers_cannot_crowd_others_out(struct story *story)
     }
     close_api(story);
 }
-GUARD(readers_cannot_crowd_others_out, WORLD_MEMORY)
 
-static void unclear_write_changes_nothing(struct story *story)
+STORY(unclear_write_changes_nothing, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const lines[] = {
         "PUT /v1/value",
@@ -109,15 +107,8 @@ static void unclear_write_changes_nothing(struct story *story)
     assert_int_equal(ask("GET /v1/clock"), 500);
     close_api(story);
 }
-GUARD(unclear_write_changes_nothing, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(each_socket_has_its_routes),
-        STORY_TEST(readers_cannot_crowd_others_out),
-        STORY_TEST(unclear_write_changes_nothing),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -8,7 +8,7 @@
 #include "tests/cmd/api_by_hand.h"
 #include "tests/support/by_hand.h"
 
-static void conflict_is_not_hidden(struct story *story)
+STORY(conflict_is_not_hidden, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const rows[][3] = {
         {"xy", "xy", "xy"}, {"xz", "xy", "xy"}, {"xy", "xz", "xy"},
@@ -33,9 +33,8 @@ static void conflict_is_not_hidden(struct story *story)
     }
     close_api(story);
 }
-GUARD(conflict_is_not_hidden, WORLD_MEMORY)
 
-static void unconfirmed_write_is_no_success(struct story *story)
+STORY(unconfirmed_write_is_no_success, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const lines[] = {"PUT /v1/value?key=a&received_by=1&timeout_ms=0",
                                         "POST /v1/events?lines&received_by=1&timeout_ms=1",
@@ -60,9 +59,8 @@ static void unconfirmed_write_is_no_success(struct story *story)
     }
     close_api(story);
 }
-GUARD(unconfirmed_write_is_no_success, WORLD_MEMORY)
 
-static void neighbour_cannot_confirm_a_leave(struct story *story)
+STORY(neighbour_cannot_confirm_a_leave, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip_result result;
     uint64_t ticket;
@@ -81,7 +79,6 @@ static void neighbour_cannot_confirm_a_leave(struct story *story)
     assert_int_not_equal(ask_late("GET /v1/wait?for=received&dot=n1:1&by=2", NULL), 200);
     close_api(story);
 }
-GUARD(neighbour_cannot_confirm_a_leave, WORLD_MEMORY)
 
 static bool get_join(const struct join_list *list, const struct gossip *node, size_t index,
                      struct shown_join *ret_join)
@@ -92,7 +89,7 @@ static bool get_join(const struct join_list *list, const struct gossip *node, si
     return index == 0;
 }
 
-static void node_that_has_met_nobody_is_not_the_last(struct story *story)
+STORY(node_that_has_met_nobody_is_not_the_last, .stores = IN_MEMORY, .seed = 1)
 {
     static const struct join_list joins = {get_join};
     struct gossip_result result;
@@ -110,7 +107,6 @@ static void node_that_has_met_nobody_is_not_the_last(struct story *story)
     assert_int_equal(ask_late("GET /v1/wait?for=left", NULL), 200);
     close_api(story);
 }
-GUARD(node_that_has_met_nobody_is_not_the_last, WORLD_MEMORY)
 
 static bool is_met_at_timeout(const struct api_response *response)
 {
@@ -130,7 +126,7 @@ static bool looks_caught_up(void)
 }
 
 /* The event comes as a light push just after the first exchanges, and wakes nobody. */
-static void far_nodes_are_soon_in_step_for_a_wait(struct story *story)
+STORY(far_nodes_are_soon_in_step_for_a_wait, .stores = IN_MEMORY, .seed = 1)
 {
     struct api_response wait;
     unsigned seconds = 0;
@@ -155,9 +151,8 @@ static void far_nodes_are_soon_in_step_for_a_wait(struct story *story)
     api_response_clear(&wait);
     close_api(story);
 }
-GUARD(far_nodes_are_soon_in_step_for_a_wait, WORLD_MEMORY)
 
-static void waiting_ends_only_with_fresh_word(struct story *story)
+STORY(waiting_ends_only_with_fresh_word, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const lines[] = {"GET /v1/wait?for=caught-up", "GET /v1/wait?for=in-step",
                                         "GET /v1/wait?clock=n2:2", "GET /v1/wait?for=caught-up",
@@ -204,18 +199,8 @@ static void waiting_ends_only_with_fresh_word(struct story *story)
         api_response_clear(&waits[i]);
     close_api(story);
 }
-GUARD(waiting_ends_only_with_fresh_word, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(conflict_is_not_hidden),
-        STORY_TEST(unconfirmed_write_is_no_success),
-        STORY_TEST(neighbour_cannot_confirm_a_leave),
-        STORY_TEST(node_that_has_met_nobody_is_not_the_last),
-        STORY_TEST(far_nodes_are_soon_in_step_for_a_wait),
-        STORY_TEST(waiting_ends_only_with_fresh_word),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

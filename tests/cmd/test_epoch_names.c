@@ -139,7 +139,13 @@ static void disturb(struct splitmix *lots, struct world *world)
     }
 }
 
-static void names_last(struct story *story)
+static void tell_later(void)
+{
+    print_message("names: %zu of later epochs\n", later);
+    assert_true(later > 0);
+}
+
+STORY(names_last, .then = tell_later)
 {
     struct world *world =
         story_begin_with(story, NODES, &(struct world_options){.observers = 1 << OBSERVER});
@@ -172,19 +178,7 @@ static void names_last(struct story *story)
     story_end(story);
 }
 
-STORY(names_last)
-
-static int tell_later(void **state)
-{
-    (void)state;
-    print_message("names: %zu of later epochs\n", later);
-    assert_true(later > 0);
-    return 0;
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORY_TEST(names_last)};
-
-    return cmocka_run_group_tests(tests, NULL, tell_later);
+    return STORIES_RUN();
 }

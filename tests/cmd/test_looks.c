@@ -171,7 +171,7 @@ static void begin_far(struct story *story, const struct cluster *cluster)
                      GOSSIP_OK);
 }
 
-static void each_poll_is_right_within_ten_periods(struct story *story)
+STORY(each_poll_is_right_within_ten_periods, .stores = ON_SQLITE, .seed = 1)
 {
     static const struct cluster clusters[] = {
         {6, ""}, {NODES_MAX, "keep = 7d\n"}, {6, "", .is_star = true}};
@@ -219,7 +219,7 @@ static uint64_t count_sent(struct story *story, const struct look *look, unsigne
     return sent;
 }
 
-static void rare_look_costs_no_more_than_a_scrape(struct story *story)
+STORY(rare_look_costs_no_more_than_a_scrape, .stores = ON_SQLITE, .seed = 1)
 {
     static const struct look free_looks[] = {
         {.request = "GET /readyz", .text = "ready"},
@@ -237,15 +237,7 @@ static void rare_look_costs_no_more_than_a_scrape(struct story *story)
         assert_in_range(count_sent(story, &looks[i], 15), unasked, scraped);
 }
 
-GUARD(each_poll_is_right_within_ten_periods, WORLD_SQLITE)
-GUARD(rare_look_costs_no_more_than_a_scrape, WORLD_SQLITE)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(each_poll_is_right_within_ten_periods),
-        STORY_TEST(rare_look_costs_no_more_than_a_scrape),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -360,12 +360,11 @@ static struct world *join_a_full_node(struct story *story)
     return world;
 }
 
-static void joiner_may_lack_a_deleted_key(struct story *story)
+STORY(joiner_may_lack_a_deleted_key, .stores = ON_SQLITE)
 {
     world_read_all(join_a_full_node(story));
     story_end(story);
 }
-STORY_OF_DISKS(joiner_may_lack_a_deleted_key)
 
 static void require_found(struct story *story)
 {
@@ -375,17 +374,16 @@ static void require_found(struct story *story)
     story->world = NULL;
 }
 
-static void ready_joiner_may_not(struct story *story)
+STORY(ready_joiner_may_not, .stores = ON_SQLITE)
 {
     struct world *world = join_a_full_node(story);
 
     world_gossip(world, JOINER)->node->readiness.supply = SUPPLY_SO_FAR;
     require_found(story);
 }
-STORY_OF_DISKS(ready_joiner_may_not)
 
 /* With odd seeds a later put has replaced the value, but the key still lives. */
-static void full_node_may_lose_no_living_key(struct story *story)
+STORY(full_node_may_lose_no_living_key, .stores = ON_SQLITE)
 {
     struct world *world = keep_a_value(story);
     struct kept_event event = {0};
@@ -408,16 +406,12 @@ static void full_node_may_lose_no_living_key(struct story *story)
         take_the_floor(world);
     require_found(story);
 }
-STORY_OF_DISKS(full_node_may_lose_no_living_key)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_crimes),
-        STORY_TEST(joiner_may_lack_a_deleted_key),
-        STORY_TEST(ready_joiner_may_not),
-        STORY_TEST(full_node_may_lose_no_living_key),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

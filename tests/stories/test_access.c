@@ -27,13 +27,6 @@ static const struct virtual_access wide;
 static const struct virtual_access megabit = {
     .down = 10000 * ACCESS_KBIT, .up = 1000 * ACCESS_KBIT, .queue_ms = ACCESS_QUEUE_MS};
 
-#define SITE_STORY(name)                                                                           \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_MEMORY, SEEDS);                                                \
-    }
-
 /* For the stories whose figures chance moves. */
 static struct story_figure percents, times;
 
@@ -85,7 +78,7 @@ static struct site_figures fill_half(struct world *world, const struct virtual_a
     return figures;
 }
 
-static void narrow_writer_sends_one_copy(struct story *story)
+STORY(narrow_writer_sends_one_copy, .stores = IN_MEMORY, .seeds = SEEDS, .is_dear = true)
 {
     for (unsigned i = 0; i < (story_is_short() ? 2 : 4); i++) {
         struct world *world = begin(story, i < 2 ? NODES : 30, &megabit);
@@ -97,7 +90,7 @@ static void narrow_writer_sends_one_copy(struct story *story)
     }
 }
 
-static void writer_on_lte_keeps_up(struct story *story)
+STORY(writer_on_lte_keeps_up, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &access_profiles[ACCESS_LTE]);
     struct site_figures figures = fill_half(world, &access_profiles[ACCESS_LTE], 60000);
@@ -107,7 +100,7 @@ static void writer_on_lte_keeps_up(struct story *story)
     story_end(story);
 }
 
-static void writer_returns_to_direct_pushes(struct story *story)
+STORY(writer_returns_to_direct_pushes, .stores = IN_MEMORY, .seeds = SEEDS, .is_dear = true)
 {
     struct world *world = begin(story, NODES, &megabit);
 
@@ -126,7 +119,7 @@ static void writer_returns_to_direct_pushes(struct story *story)
     story_end(story);
 }
 
-static void wide_writer_pushes_directly(struct story *story)
+STORY(wide_writer_pushes_directly, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &wide);
 
@@ -151,7 +144,7 @@ static struct world *begin_metered(struct story *story, unsigned also_metered)
     return world;
 }
 
-static void option_sends_one_copy_from_the_start(struct story *story)
+STORY(option_sends_one_copy_from_the_start, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, 0);
     struct site_figures figures = site_write(world, &(struct site_writing){8000, 8000, 0, 1});
@@ -163,22 +156,21 @@ static void option_sends_one_copy_from_the_start(struct story *story)
 
 static struct story_figure metered_choices;
 
-static void metered_peers_are_chosen_last(struct story *story)
+/* A writer keeps a forwarder that works. With one seed in fifteen, it has taken a metered one
+ * before the only other peer has answered. By chance alone it would do so with eight in nine. */
+static void judge_metered_peers_are_chosen_last(void)
+{
+    story_bound(&metered_choices, 0, 1);
+}
+
+STORY(metered_peers_are_chosen_last, .stores = IN_MEMORY, .seeds = 7,
+      .then = judge_metered_peers_are_chosen_last)
 {
     struct world *world = begin_metered(story, NODES - 2);
 
     story_tells(world, SITE, "x");
     story_note(&metered_choices, node_of(world, forwarder_of(world)) != NODES - 2);
     story_end(story);
-}
-
-/* A writer keeps a forwarder that works. With one seed in fifteen, it has taken a metered one
- * before the only other peer has answered. By chance alone it would do so with eight in nine. */
-static void test_metered_peers_are_chosen_last(void **state)
-{
-    (void)state;
-    story_tell_over(metered_peers_are_chosen_last, WORLD_MEMORY, 7);
-    story_bound(&metered_choices, 0, 1);
 }
 
 static bool all_have(struct world *world, uint64_t seq, unsigned but)
@@ -199,7 +191,7 @@ static bool lose_large(void *context, unsigned from, unsigned to,
     return from == lost->from && to != lost->to && datagram->size > 700;
 }
 
-static void forwarder_cannot_hold_events_back(struct story *story)
+STORY(forwarder_cannot_hold_events_back, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     enum { DIES, STALLS, IS_FULL, PASSES_NOTHING, SERVES_ONLY_MONITOR, WAYS };
     static const char payload[600];
@@ -230,7 +222,7 @@ static void forwarder_cannot_hold_events_back(struct story *story)
     }
 }
 
-static void lost_push_does_not_depose_the_forwarder(struct story *story)
+STORY(lost_push_does_not_depose_the_forwarder, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, 0);
     uint64_t seq = story_tells(world, SITE, "x");
@@ -248,7 +240,7 @@ static void lost_push_does_not_depose_the_forwarder(struct story *story)
 }
 
 /* The site asks a peer again and again to pass on its old events. */
-static void writer_cannot_make_its_forwarder_repeat_events(struct story *story)
+STORY(writer_cannot_make_its_forwarder_repeat_events, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, 0);
     struct gossip_node *site = core_of(world, SITE);
@@ -281,7 +273,7 @@ static void writer_cannot_make_its_forwarder_repeat_events(struct story *story)
     story_end(story);
 }
 
-static void idle_metered_cluster_asks_once(struct story *story)
+STORY(idle_metered_cluster_asks_once, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, NODES);
     const struct peer *peer = core_of(world, SITE)->peers.items[0];
@@ -293,7 +285,7 @@ static void idle_metered_cluster_asks_once(struct story *story)
     story_end(story);
 }
 
-static void outage_does_not_end_forwarding(struct story *story)
+STORY(outage_does_not_end_forwarding, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, 4, &megabit);
     struct site_figures figures;
@@ -311,7 +303,7 @@ static void outage_does_not_end_forwarding(struct story *story)
     story_end(story);
 }
 
-static void put_and_stop_needs_no_forwarder(struct story *story)
+STORY(put_and_stop_needs_no_forwarder, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, 0);
     uint64_t seq = story_tells(world, SITE, "x");
@@ -328,7 +320,7 @@ static void put_and_stop_needs_no_forwarder(struct story *story)
     story_end(story);
 }
 
-static void write_that_waits_for_members_is_as_fast(struct story *story)
+STORY(write_that_waits_for_members_is_as_fast, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, 0);
     uint64_t begun_ms = world_now(world);
@@ -345,7 +337,7 @@ static void write_that_waits_for_members_is_as_fast(struct story *story)
 }
 
 /* The forwarder does not hear two nodes, and nobody else does either. */
-static void peers_that_the_forwarder_does_not_hear_get_pushes(struct story *story)
+STORY(peers_that_the_forwarder_does_not_hear_get_pushes, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin_metered(story, 0);
     struct site_figures figures;
@@ -366,7 +358,7 @@ static const struct virtual_access quarter_megabit = {.down = 2500 * ACCESS_KBIT
                                                       .queue_ms = ACCESS_QUEUE_MS,
                                                       .latency_ms = 20};
 
-static void rate_limit_counts_as_a_narrow_line(struct story *story)
+STORY(rate_limit_counts_as_a_narrow_line, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &wide);
     struct site_figures figures;
@@ -379,7 +371,7 @@ static void rate_limit_counts_as_a_narrow_line(struct story *story)
 }
 
 /* All peers ask for the backlog, and flows to all of them would overrun the line. */
-static void backlog_crosses_the_line_about_once(struct story *story)
+STORY(backlog_crosses_the_line_about_once, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, story_is_short() ? NODES : 30, &quarter_megabit);
     struct site_figures figures = site_return(world, 50, 40000);
@@ -389,8 +381,17 @@ static void backlog_crosses_the_line_about_once(struct story *story)
     story_end(story);
 }
 
+/* With one seed in twenty, the writer keeps its old rate throughout, and sends a copy to each peer.
+ */
+static void judge_writer_finds_that_its_line_has_got_worse(void)
+{
+    story_bound(&percents, 250, 1200);
+    story_bound(&times, 5 * (uint64_t)STORY_SECOND_MS, 20 * (uint64_t)STORY_SECOND_MS);
+}
+
 /* All nodes are far enough apart to gauge their lines, so no peer seems wider than the site. */
-static void writer_finds_that_its_line_has_got_worse(struct story *story)
+STORY(writer_finds_that_its_line_has_got_worse, .stores = IN_MEMORY, .seeds = 5,
+      .then = judge_writer_finds_that_its_line_has_got_worse)
 {
     static const struct virtual_access before = {
         .down = MEGABYTE, .up = MEGABYTE, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
@@ -409,18 +410,16 @@ static void writer_finds_that_its_line_has_got_worse(struct story *story)
     story_end(story);
 }
 
-/* With one seed in twenty, the writer keeps its old rate throughout, and sends a copy to each peer.
- */
-static void test_writer_finds_that_its_line_has_got_worse(void **state)
+/* Single seeds give from 150 to 330 %. */
+static void judge_limited_peers_share_the_copies(void)
 {
-    (void)state;
-    story_tell_over(writer_finds_that_its_line_has_got_worse, WORLD_MEMORY, 5);
-    story_bound(&percents, 250, 1200);
-    story_bound(&times, 5 * (uint64_t)STORY_SECOND_MS, 20 * (uint64_t)STORY_SECOND_MS);
+    story_bound(&percents, 250, 400);
+    story_bound(&times, 6000, 12000);
 }
 
 /* No node can send more than two copies, so none can be the forwarder. */
-static void limited_peers_share_the_copies(struct story *story)
+STORY(limited_peers_share_the_copies, .stores = IN_MEMORY,
+      .then = judge_limited_peers_share_the_copies)
 {
     static const struct virtual_access line = {
         .down = MEGABYTE, .up = 256 * ACCESS_KBIT, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
@@ -435,17 +434,8 @@ static void limited_peers_share_the_copies(struct story *story)
     story_end(story);
 }
 
-/* Single seeds give from 150 to 330 %. */
-static void test_limited_peers_share_the_copies(void **state)
-{
-    (void)state;
-    story_tell_over(limited_peers_share_the_copies, WORLD_MEMORY, STORY_SEEDS);
-    story_bound(&percents, 250, 400);
-    story_bound(&times, 6000, 12000);
-}
-
 /* What the site has learnt of its wide line must not let it serve all peers at once. */
-static void backlog_crosses_a_line_that_has_got_worse(struct story *story)
+STORY(backlog_crosses_a_line_that_has_got_worse, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &wide);
     struct site_figures figures;
@@ -479,7 +469,8 @@ static bool has_holder(struct world *world)
 }
 
 /* The backlog takes the line over two minutes. No node may wait that long for the next events. */
-static void peer_with_a_slot_cannot_hold_events_back(struct story *story)
+STORY(peer_with_a_slot_cannot_hold_events_back, .stores = IN_MEMORY, .seeds = SEEDS,
+      .is_dear = true)
 {
     enum { PASSES_NOTHING, TRICKLES, DIES, WAYS };
 
@@ -511,7 +502,7 @@ static void peer_with_a_slot_cannot_hold_events_back(struct story *story)
 }
 
 /* Its peers do not hear each other, so the office must send each of them a copy. */
-static void narrow_office_serves_all_shops(struct story *story)
+STORY(narrow_office_serves_all_shops, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     enum { COUNT = 10, SIZE = 20000 };
     unsigned nodes = story_is_short() ? NODES : 30;
@@ -532,7 +523,7 @@ static void narrow_office_serves_all_shops(struct story *story)
 }
 
 /* The peers to which the site pushes have just died. */
-static void put_and_stop_on_a_full_line_reaches_all(struct story *story)
+STORY(put_and_stop_on_a_full_line_reaches_all, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     for (unsigned is_forwarded = 0; is_forwarded < 2; is_forwarded++) {
         struct world *world = begin(story, NODES, &megabit);
@@ -580,7 +571,7 @@ static bool is_turning_away(struct world *world)
 
 /* The line is found narrow before any byte is acked. Then it recovers, but for the peer with the
  * slot. */
-static void line_of_unknown_width_keeps_nobody_waiting(struct story *story)
+STORY(line_of_unknown_width_keeps_nobody_waiting, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     static const uint8_t payload[1000];
     struct world *world = begin(story, 4, &wide);
@@ -603,7 +594,7 @@ static void line_of_unknown_width_keeps_nobody_waiting(struct story *story)
 
 /* A shop's whole machine is set back while the office serves the others. Only the office has the
  * shop's events, and the shop waits for them only briefly before it writes again. */
-static void restored_shop_gets_its_events_from_a_busy_office(struct story *story)
+STORY(restored_shop_gets_its_events_from_a_busy_office, .stores = ON_SQLITE, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &quarter_megabit);
     uint32_t author = core_of(world, 0)->self;
@@ -632,7 +623,7 @@ static void restored_shop_gets_its_events_from_a_busy_office(struct story *story
 
 /* Released versions before 0.3.0, and a node that fetches a branch, ask for answers that do not
  * flow. */
-static void answer_that_does_not_flow_is_cut(struct story *story)
+STORY(answer_that_does_not_flow_is_cut, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     static const uint8_t payload[MEGABYTE];
     struct world *world = begin(story, NODES, &megabit);
@@ -661,7 +652,7 @@ static void answer_that_does_not_flow_is_cut(struct story *story)
 }
 
 /* Many peers may pull at once, before anything has shown that the line is narrow. */
-static void answer_is_cut_if_the_flows_are_full(struct story *story)
+STORY(answer_is_cut_if_the_flows_are_full, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     static const uint8_t payload[MEGABYTE];
     struct world *world = begin(story, NODES, &megabit);
@@ -690,7 +681,7 @@ static void answer_is_cut_if_the_flows_are_full(struct story *story)
 }
 
 /* The peer that the site has joined is no better than the one that has most of a run by now. */
-static void late_gateway_does_not_take_a_slot(struct story *story)
+STORY(late_gateway_does_not_take_a_slot, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &quarter_megabit);
     unsigned gateway = node_of(world, presence_gateway(core_of(world, SITE)));
@@ -713,7 +704,7 @@ static void late_gateway_does_not_take_a_slot(struct story *story)
     story_end(story);
 }
 
-static void slow_reader_fetches_each_event_once(struct story *story)
+STORY(slow_reader_fetches_each_event_once, .stores = IN_MEMORY, .seeds = SEEDS, .is_dear = true)
 {
     static const struct {
         unsigned nodes;
@@ -732,7 +723,7 @@ static void slow_reader_fetches_each_event_once(struct story *story)
 }
 
 /* The source sends one author after another, and each takes longer than it is trusted at first. */
-static void slow_reader_fetches_several_authors_once(struct story *story)
+STORY(slow_reader_fetches_several_authors_once, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     enum { AUTHORS = 3, SIZE = 600000 };
     static const uint8_t payload[SIZE];
@@ -752,7 +743,13 @@ static void slow_reader_fetches_several_authors_once(struct story *story)
     story_end(story);
 }
 
-static void large_events_cross_an_awful_link_about_once(struct story *story)
+static void judge_large_events_cross_an_awful_link_about_once(void)
+{
+    story_bound(&percents, 180, 250);
+}
+
+STORY(large_events_cross_an_awful_link_about_once, .stores = IN_MEMORY, .seeds = SEEDS,
+      .then = judge_large_events_cross_an_awful_link_about_once, .is_dear = true)
 {
     struct world *world = begin(story, NODES, &access_profiles[ACCESS_AWFUL]);
     struct site_figures figures = site_catch_up(world, 9, MEGABYTE);
@@ -762,15 +759,8 @@ static void large_events_cross_an_awful_link_about_once(struct story *story)
     story_end(story);
 }
 
-static void test_large_events_cross_an_awful_link_about_once(void **state)
-{
-    (void)state;
-    story_tell_over(large_events_cross_an_awful_link_about_once, WORLD_MEMORY, SEEDS);
-    story_bound(&percents, 180, 250);
-}
-
 /* The first source sends 2 kB a second, so its event would take eight minutes. */
-static void trickling_source_is_overtaken(struct story *story)
+STORY(trickling_source_is_overtaken, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     static const uint8_t payload[MEGABYTE];
     struct world *world = begin(story, 3, &access_profiles[ACCESS_LTE]);
@@ -814,7 +804,7 @@ static bool pause_source(void *context, unsigned from, unsigned to,
 
 /* On a full line, the first parts of a second source are often lost. That must not make the site
  * ask one peer after another. */
-static void source_that_goes_on_is_trusted_again(struct story *story)
+STORY(source_that_goes_on_is_trusted_again, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     static const uint8_t payload[MEGABYTE];
     struct world *world = begin(story, NODES, &access_profiles[ACCESS_2G]);
@@ -858,7 +848,7 @@ static bool lose_tail(void *context, unsigned from, unsigned to,
     return datagram->size == loss->size;
 }
 
-static void large_runs_wait_for_a_lost_part(struct story *story)
+STORY(large_runs_wait_for_a_lost_part, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     static const uint8_t payload[MEGABYTE];
     struct world *world = begin(story, 2, &access_profiles[ACCESS_BUFFERBLOAT]);
@@ -878,7 +868,7 @@ static void large_runs_wait_for_a_lost_part(struct story *story)
     story_end(story);
 }
 
-static void acks_fit_a_narrow_uplink(struct story *story)
+STORY(acks_fit_a_narrow_uplink, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     const struct virtual_access *link = &access_profiles[ACCESS_ASYMMETRIC];
     struct site_figures figures = site_catch_up(begin(story, 2, link), 100, 60000);
@@ -887,7 +877,7 @@ static void acks_fit_a_narrow_uplink(struct story *story)
     story_end(story);
 }
 
-static void long_queue_stays_short(struct story *story)
+STORY(long_queue_stays_short, .stores = IN_MEMORY, .seeds = SEEDS, .is_dear = true)
 {
     struct world *world = begin(story, NODES, &access_profiles[ACCESS_BUFFERBLOAT]);
 
@@ -896,7 +886,7 @@ static void long_queue_stays_short(struct story *story)
 }
 
 /* The sender saves 80 events a second on a disk that takes 10 ms, so it often wakes late. */
-static void busy_sender_fills_the_link(struct story *story)
+STORY(busy_sender_fills_the_link, .stores = ON_SQLITE, .seeds = SEEDS, .is_dear = true)
 {
     static const uint8_t payload[60000];
     struct world *world = story_begin(story, 2);
@@ -921,89 +911,7 @@ static void busy_sender_fills_the_link(struct story *story)
     story_end(story);
 }
 
-SITE_STORY(narrow_writer_sends_one_copy)
-SITE_STORY(writer_on_lte_keeps_up)
-SITE_STORY(writer_returns_to_direct_pushes)
-SITE_STORY(wide_writer_pushes_directly)
-SITE_STORY(option_sends_one_copy_from_the_start)
-SITE_STORY(forwarder_cannot_hold_events_back)
-SITE_STORY(lost_push_does_not_depose_the_forwarder)
-SITE_STORY(writer_cannot_make_its_forwarder_repeat_events)
-SITE_STORY(idle_metered_cluster_asks_once)
-SITE_STORY(outage_does_not_end_forwarding)
-SITE_STORY(put_and_stop_needs_no_forwarder)
-SITE_STORY(write_that_waits_for_members_is_as_fast)
-SITE_STORY(peers_that_the_forwarder_does_not_hear_get_pushes)
-SITE_STORY(rate_limit_counts_as_a_narrow_line)
-SITE_STORY(backlog_crosses_the_line_about_once)
-SITE_STORY(backlog_crosses_a_line_that_has_got_worse)
-SITE_STORY(peer_with_a_slot_cannot_hold_events_back)
-SITE_STORY(narrow_office_serves_all_shops)
-SITE_STORY(put_and_stop_on_a_full_line_reaches_all)
-SITE_STORY(line_of_unknown_width_keeps_nobody_waiting)
-SITE_STORY(answer_that_does_not_flow_is_cut)
-SITE_STORY(answer_is_cut_if_the_flows_are_full)
-SITE_STORY(late_gateway_does_not_take_a_slot)
-SITE_STORY(slow_reader_fetches_each_event_once)
-SITE_STORY(trickling_source_is_overtaken)
-SITE_STORY(slow_reader_fetches_several_authors_once)
-SITE_STORY(source_that_goes_on_is_trusted_again)
-SITE_STORY(large_runs_wait_for_a_lost_part)
-SITE_STORY(acks_fit_a_narrow_uplink)
-SITE_STORY(long_queue_stays_short)
-
-static void test_busy_sender_fills_the_link(void **state)
-{
-    (void)state;
-    story_tell_over(busy_sender_fills_the_link, WORLD_SQLITE, SEEDS);
-}
-
-static void test_restored_shop_gets_its_events_from_a_busy_office(void **state)
-{
-    (void)state;
-    story_tell_over(restored_shop_gets_its_events_from_a_busy_office, WORLD_SQLITE, SEEDS);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(narrow_writer_sends_one_copy),
-        STORY_TEST(writer_on_lte_keeps_up),
-        DEAR_STORY_TEST(writer_returns_to_direct_pushes),
-        STORY_TEST(wide_writer_pushes_directly),
-        STORY_TEST(option_sends_one_copy_from_the_start),
-        STORY_TEST(metered_peers_are_chosen_last),
-        STORY_TEST(forwarder_cannot_hold_events_back),
-        STORY_TEST(lost_push_does_not_depose_the_forwarder),
-        STORY_TEST(writer_cannot_make_its_forwarder_repeat_events),
-        STORY_TEST(idle_metered_cluster_asks_once),
-        STORY_TEST(outage_does_not_end_forwarding),
-        STORY_TEST(put_and_stop_needs_no_forwarder),
-        STORY_TEST(write_that_waits_for_members_is_as_fast),
-        STORY_TEST(peers_that_the_forwarder_does_not_hear_get_pushes),
-        STORY_TEST(rate_limit_counts_as_a_narrow_line),
-        STORY_TEST(backlog_crosses_the_line_about_once),
-        STORY_TEST(writer_finds_that_its_line_has_got_worse),
-        STORY_TEST(limited_peers_share_the_copies),
-        STORY_TEST(backlog_crosses_a_line_that_has_got_worse),
-        DEAR_STORY_TEST(peer_with_a_slot_cannot_hold_events_back),
-        STORY_TEST(narrow_office_serves_all_shops),
-        STORY_TEST(put_and_stop_on_a_full_line_reaches_all),
-        STORY_TEST(line_of_unknown_width_keeps_nobody_waiting),
-        STORY_TEST(restored_shop_gets_its_events_from_a_busy_office),
-        STORY_TEST(answer_that_does_not_flow_is_cut),
-        STORY_TEST(answer_is_cut_if_the_flows_are_full),
-        STORY_TEST(late_gateway_does_not_take_a_slot),
-        DEAR_STORY_TEST(slow_reader_fetches_each_event_once),
-        DEAR_STORY_TEST(large_events_cross_an_awful_link_about_once),
-        STORY_TEST(trickling_source_is_overtaken),
-        STORY_TEST(slow_reader_fetches_several_authors_once),
-        STORY_TEST(source_that_goes_on_is_trusted_again),
-        STORY_TEST(large_runs_wait_for_a_lost_part),
-        STORY_TEST(acks_fit_a_narrow_uplink),
-        DEAR_STORY_TEST(long_queue_stays_short),
-        DEAR_STORY_TEST(busy_sender_fills_the_link),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -22,7 +22,7 @@ static int allowed_if(bool may)
     return may ? GOSSIP_OK : GOSSIP_ERR_PERMISSION;
 }
 
-static void each_right_allows_only_its_own(struct story *story)
+STORY(each_right_allows_only_its_own, .stores = IN_MEMORY, .seed = 1)
 {
     static const struct {
         uint32_t rights;
@@ -57,7 +57,6 @@ static void each_right_allows_only_its_own(struct story *story)
     }
     story_end(story);
 }
-GUARD(each_right_allows_only_its_own, WORLD_MEMORY)
 
 static void require_all_refused(struct world *world, const struct gossip_cluster *cluster,
                                 int error)
@@ -72,7 +71,7 @@ static void require_all_refused(struct world *world, const struct gossip_cluster
     assert_int_equal(gossip_signed_count(gossip), records);
 }
 
-static void refused_calls_sign_nothing(struct story *story)
+STORY(refused_calls_sign_nothing, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -99,10 +98,9 @@ static void refused_calls_sign_nothing(struct story *story)
     gossip_cluster_destroy(foreign);
     story_end(story);
 }
-GUARD(refused_calls_sign_nothing, WORLD_MEMORY)
 
 /* It has no events, so its eviction would take all of the member's back. */
-static void observer_only_removes(struct story *story)
+STORY(observer_only_removes, .stores = ON_SQLITE, .seed = 1)
 {
     struct world *world = begin_with(story, 2, (struct world_options){.observers = 1});
     struct gossip *gossip = pause_all(world);
@@ -114,9 +112,8 @@ static void observer_only_removes(struct story *story)
     assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_ERR_OBSERVER);
     story_end(story);
 }
-GUARD(observer_only_removes, WORLD_SQLITE)
 
-static void removal_takes_all_or_none(struct story *story)
+STORY(removal_takes_all_or_none, .stores = IN_MEMORY, .seed = 1)
 {
     enum { GUESTS = GOSSIP_EVICTION_EPOCHS_MAX + 2 };
     struct world *world = begin(story, 2);
@@ -149,9 +146,8 @@ static void removal_takes_all_or_none(struct story *story)
     assert_int_equal(gossip_signed_count(gossip), records + 2);
     story_end(story);
 }
-GUARD(removal_takes_all_or_none, WORLD_MEMORY)
 
-static void unsaved_removal_is_an_error(struct story *story)
+STORY(unsaved_removal_is_an_error, .stores = ON_SQLITE, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -162,9 +158,8 @@ static void unsaved_removal_is_an_error(struct story *story)
     assert_false(is_out(gossip, key_of(world, 1)));
     story_end(story);
 }
-GUARD(unsaved_removal_is_an_error, WORLD_SQLITE)
 
-static void only_the_named_stranger_is_admitted(struct story *story)
+STORY(only_the_named_stranger_is_admitted, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
@@ -186,7 +181,6 @@ static void only_the_named_stranger_is_admitted(struct story *story)
     assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
     story_end(story);
 }
-GUARD(only_the_named_stranger_is_admitted, WORLD_MEMORY)
 
 static void dismiss_alarms(struct story *story, bool has_key)
 {
@@ -223,15 +217,14 @@ static void dismiss_alarms(struct story *story, bool has_key)
     story_end(story);
 }
 
-static void alarms_end_everywhere_only_with_the_right(struct story *story)
+STORY(alarms_end_everywhere_only_with_the_right, .stores = IN_MEMORY, .seed = 1)
 {
     dismiss_alarms(story, false);
     dismiss_alarms(story, true);
 }
-GUARD(alarms_end_everywhere_only_with_the_right, WORLD_MEMORY)
 
 /* A member that may admit writes rights into a certificate. They mean nothing there. */
-static void renewal_gives_no_right(struct story *story)
+STORY(renewal_gives_no_right, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin_with(story, 1, (struct world_options){.crypto = WORLD_SODIUM});
     struct gossip *gossip = pause_all(world);
@@ -256,9 +249,8 @@ static void renewal_gives_no_right(struct story *story)
     gossip_identity_destroy(guest);
     story_end(story);
 }
-GUARD(renewal_gives_no_right, WORLD_MEMORY)
 
-static void eviction_spares_all_whom_the_member_has_admitted(struct story *story)
+STORY(eviction_spares_all_whom_the_member_has_admitted, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin_with(story, 1, (struct world_options){.expiry_s = EXPIRY_S});
     struct gossip *gossip = pause_all(world);
@@ -279,9 +271,8 @@ static void eviction_spares_all_whom_the_member_has_admitted(struct story *story
     gossip_identity_destroy(issuer);
     story_end(story);
 }
-GUARD(eviction_spares_all_whom_the_member_has_admitted, WORLD_MEMORY)
 
-static void renewed_key_works_where_it_is_new(struct story *story)
+STORY(renewed_key_works_where_it_is_new, .stores = IN_MEMORY, .seed = 1)
 {
     for (unsigned evicts = 0; evicts < 2; evicts++) {
         struct world *world = begin_with(story, 2, (struct world_options){.crypto = WORLD_SODIUM});
@@ -299,22 +290,8 @@ static void renewed_key_works_where_it_is_new(struct story *story)
         story_end(story);
     }
 }
-GUARD(renewed_key_works_where_it_is_new, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(each_right_allows_only_its_own),
-        STORY_TEST(refused_calls_sign_nothing),
-        STORY_TEST(observer_only_removes),
-        STORY_TEST(removal_takes_all_or_none),
-        STORY_TEST(unsaved_removal_is_an_error),
-        STORY_TEST(only_the_named_stranger_is_admitted),
-        STORY_TEST(alarms_end_everywhere_only_with_the_right),
-        STORY_TEST(renewal_gives_no_right),
-        STORY_TEST(eviction_spares_all_whom_the_member_has_admitted),
-        STORY_TEST(renewed_key_works_where_it_is_new),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

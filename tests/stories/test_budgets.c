@@ -351,7 +351,7 @@ static void test_certificates(void **state)
 }
 
 /* An honest node writes far above the budget of the others: it only takes longer. */
-static void burst(struct story *story)
+STORY(burst, .seeds = 2)
 {
     enum { A_MINUTE = 60, WRITTEN = 1000 };
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EVENTS] = A_MINUTE}};
@@ -373,7 +373,7 @@ static void burst(struct story *story)
 }
 
 /* What was written slowly is history: a newcomer has it at once, however much it is. */
-static void newcomer(struct story *story)
+STORY(newcomer, .seeds = 2)
 {
     enum { A_MINUTE = 6, MINUTES = 200 };
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EVENTS] = A_MINUTE}};
@@ -396,31 +396,14 @@ static void newcomer(struct story *story)
     story_end(story);
 }
 
-static void test_burst(void **state)
-{
-    (void)state;
-    story_tell_seeds(burst, 2);
-}
-
-static void test_newcomer(void **state)
-{
-    (void)state;
-    story_tell_seeds(newcomer, 2);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_runaway_writer, NULL, NULL),
-        cmocka_unit_test(test_thousands_of_epochs),
-        cmocka_unit_test(test_causes_without_room),
-        DEAR(test_waiting_epochs, NULL, NULL),
-        cmocka_unit_test(test_forged_seals),
-        DEAR(test_digests, NULL, NULL),
+        DEAR(test_runaway_writer, NULL, NULL),      cmocka_unit_test(test_thousands_of_epochs),
+        cmocka_unit_test(test_causes_without_room), DEAR(test_waiting_epochs, NULL, NULL),
+        cmocka_unit_test(test_forged_seals),        DEAR(test_digests, NULL, NULL),
         cmocka_unit_test(test_certificates),
-        STORY_TEST(burst),
-        STORY_TEST(newcomer),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

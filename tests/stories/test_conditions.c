@@ -83,7 +83,7 @@ static struct world *begin(struct story *story, unsigned values)
 }
 
 /* The values need longer than both the wait for a peer and the patience with a stall. */
-static void condition_waits_while_values_come(struct story *story)
+STORY(condition_waits_while_values_come, .seeds = 2)
 {
     struct world *world = begin(story, 600);
     uint64_t began_ms = world_now(world);
@@ -103,9 +103,8 @@ static void condition_waits_while_values_come(struct story *story)
     assert_string_equal(story_values(world, NEW), "on");
     story_end(story);
 }
-LONG_STORY(condition_waits_while_values_come, 2)
 
-static void cut_off_node_ends_each_wait(struct story *story)
+STORY(cut_off_node_ends_each_wait, .seeds = 2)
 {
     static const struct {
         uint64_t timeout_ms;
@@ -132,10 +131,9 @@ static void cut_off_node_ends_each_wait(struct story *story)
         story_end(story);
     }
 }
-LONG_STORY(cut_off_node_ends_each_wait, 2)
 
 /* The world knows no clients, so this runs the node by itself, and the world does not go on. */
-static void timeout_runs_once_the_earlier_write_is_done(struct story *story)
+STORY(timeout_runs_once_the_earlier_write_is_done, .seeds = 2)
 {
     struct world *world = story_begin_with(story, 1, &(struct world_options){.unchecked = true});
     struct gossip *gossip = world_gossip(world, world_add(world));
@@ -159,10 +157,9 @@ static void timeout_runs_once_the_earlier_write_is_done(struct story *story)
     assert_int_equal(conditions_deadline_ms(gossip), handle_now_ms(gossip) + 500);
     story_end(story);
 }
-LONG_STORY(timeout_runs_once_the_earlier_write_is_done, 2)
 
 /* A plain put waits out the start whatever its timeout, and so does a conditional one. */
-static void timeout_runs_only_while_values_come(struct story *story)
+STORY(timeout_runs_only_while_values_come, .seeds = 2)
 {
     struct world *world = begin(story, 600);
 
@@ -187,7 +184,6 @@ static void timeout_runs_only_while_values_come(struct story *story)
     world_start(world, OLD);
     story_end(story);
 }
-LONG_STORY(timeout_runs_only_while_values_come, 2)
 
 static void count_notice(void *count, uint64_t time_ms, const char *line)
 {
@@ -195,7 +191,7 @@ static void count_notice(void *count, uint64_t time_ms, const char *line)
     *(unsigned *)count += strcmp(line, "n2 notices: incomplete " STORY_KEY) == 0;
 }
 
-static void cut_off_node_names_the_key(struct story *story)
+STORY(cut_off_node_names_the_key, .seeds = 2)
 {
     struct world *world = begin(story, 0);
     unsigned count = 0;
@@ -210,7 +206,6 @@ static void cut_off_node_names_the_key(struct story *story)
     world_set_narrator(world, NULL, NULL);
     story_end(story);
 }
-LONG_STORY(cut_off_node_names_the_key, 2)
 
 enum reading { READING_VALUES, READING_HISTORY, READING_READER, READING_LOG, READINGS };
 
@@ -242,7 +237,7 @@ static unsigned read_once(struct gossip *gossip, enum reading reading)
     return count;
 }
 
-static void first_read_says_that_values_lack(struct story *story)
+STORY(first_read_says_that_values_lack, .seeds = 2)
 {
     for (enum reading reading = 0; reading < READINGS; reading++) {
         struct world *world = story_begin_with(story, 1, &(struct world_options){.nodes_max = 2});
@@ -256,9 +251,8 @@ static void first_read_says_that_values_lack(struct story *story)
         story_end(story);
     }
 }
-LONG_STORY(first_read_says_that_values_lack, 2)
 
-static void peer_dies_while_values_come(struct story *story)
+STORY(peer_dies_while_values_come, .seeds = 2)
 {
     struct world *world = begin(story, 600);
 
@@ -274,9 +268,8 @@ static void peer_dies_while_values_come(struct story *story)
     assert_int_equal(results.errors[0], GOSSIP_OK);
     story_end(story);
 }
-LONG_STORY(peer_dies_while_values_come, 2)
 
-static void restarted_node_waits(struct story *story)
+STORY(restarted_node_waits, .seeds = 4)
 {
     struct world *world = story_begin(story, 2);
 
@@ -288,9 +281,8 @@ static void restarted_node_waits(struct story *story)
     assert_int_equal(world_last_result(world, NEW).error, GOSSIP_ERR_STALE);
     story_end(story);
 }
-LONG_STORY(restarted_node_waits, 4)
 
-static void ten_new_nodes_change_no_value(struct story *story)
+STORY(ten_new_nodes_change_no_value, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     enum { KEYS = 20000, NEW_NODES = 10 };
     struct world *world = story_begin_with(
@@ -306,12 +298,6 @@ static void ten_new_nodes_change_no_value(struct story *story)
     for (unsigned i = 1; i <= NEW_NODES; i++)
         assert_int_equal(world_last_result(world, i).error, GOSSIP_ERR_STALE);
     story_end(story);
-}
-
-static void test_ten_new_nodes_change_no_value(void **state)
-{
-    (void)state;
-    story_tell_over(ten_new_nodes_change_no_value, WORLD_MEMORY, 1);
 }
 
 /* ---- The table of docs/explanation/values.md. Released programs rely on each of its cells. ----
@@ -358,7 +344,7 @@ static enum outcome outcome_of(struct story *story, enum age age, bool has_peer,
     return timeout_ms != 0 ? TIMES_OUT : GIVES_UP;
 }
 
-static void outcomes_are_those_of_the_manual(struct story *story)
+STORY(outcomes_are_those_of_the_manual, .seeds = 2)
 {
     static const struct {
         enum age age;
@@ -384,22 +370,8 @@ static void outcomes_are_those_of_the_manual(struct story *story)
     }
     assert_int_equal(outcome_of(story, IS_RESTARTED, false, true, 2 * ALONE_MS), ALONE);
 }
-LONG_STORY(outcomes_are_those_of_the_manual, 2)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(condition_waits_while_values_come),
-        STORY_TEST(cut_off_node_ends_each_wait),
-        STORY_TEST(peer_dies_while_values_come),
-        STORY_TEST(restarted_node_waits),
-        STORY_TEST(cut_off_node_names_the_key),
-        STORY_TEST(first_read_says_that_values_lack),
-        STORY_TEST(timeout_runs_only_while_values_come),
-        STORY_TEST(timeout_runs_once_the_earlier_write_is_done),
-        STORY_TEST(outcomes_are_those_of_the_manual),
-        DEAR_STORY_TEST(ten_new_nodes_change_no_value),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

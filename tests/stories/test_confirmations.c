@@ -9,7 +9,7 @@
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
 
-static void whose_receipt_counts(struct story *story)
+STORY(whose_receipt_counts, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -30,7 +30,6 @@ static void whose_receipt_counts(struct story *story)
     assert_int_equal(gossip_received_by(gossip, dot), 0);
     story_end(story);
 }
-GUARD(whose_receipt_counts, WORLD_MEMORY)
 
 static int ask_for_receipts(struct gossip *gossip, uint64_t count, uint64_t *ret_ticket)
 {
@@ -53,7 +52,7 @@ static uint64_t settled(struct gossip *gossip, bool gives_up, int error)
     return result.ticket;
 }
 
-static void too_few_receipts_confirm_nothing(struct story *story)
+STORY(too_few_receipts_confirm_nothing, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = settle(world);
@@ -87,9 +86,8 @@ static void too_few_receipts_confirm_nothing(struct story *story)
     assert_int_equal(ask_for_receipts(gossip, 0, &tickets[1]), GOSSIP_OK);
     story_end(story);
 }
-GUARD(too_few_receipts_confirm_nothing, WORLD_MEMORY)
 
-static void refused_write_awaits_no_receipt(struct story *story)
+STORY(refused_write_awaits_no_receipt, .stores = ON_SQLITE, .seed = 1)
 {
     struct gossip *gossip = begin_limited(story);
 
@@ -101,7 +99,6 @@ static void refused_write_awaits_no_receipt(struct story *story)
     assert_null(gossip->unconfirmed.first);
     story_end(story);
 }
-GUARD(refused_write_awaits_no_receipt, WORLD_SQLITE)
 
 static struct gossip_health health_at(struct gossip *gossip, size_t index)
 {
@@ -112,7 +109,7 @@ static struct gossip_health health_at(struct gossip *gossip, size_t index)
 }
 
 /* A reader must not take a missing value for a deleted one. */
-static void node_knows_that_it_lacks_values(struct story *story)
+STORY(node_knows_that_it_lacks_values, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = settle(world);
@@ -141,16 +138,8 @@ static void node_knows_that_it_lacks_values(struct story *story)
     assert_int_not_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);
     story_end(story);
 }
-GUARD(node_knows_that_it_lacks_values, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(whose_receipt_counts),
-        STORY_TEST(too_few_receipts_confirm_nothing),
-        STORY_TEST(refused_write_awaits_no_receipt),
-        STORY_TEST(node_knows_that_it_lacks_values),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -91,7 +91,7 @@ static void check_store(struct weather *weather, unsigned node)
     assert_int_equal(events, published);
 }
 
-static void bad_weather_then_agreement(struct story *story)
+STORY(bad_weather_then_agreement, .seeds = SEEDS)
 {
     uint64_t seed = story->seed;
     struct weather weather = {.lots = {seed}, .nodes = (unsigned)(2 + seed % 6)};
@@ -126,13 +126,7 @@ static void bad_weather_then_agreement(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(bad_weather_then_agreement, SEEDS)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(bad_weather_then_agreement),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

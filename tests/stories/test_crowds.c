@@ -68,7 +68,8 @@ static uint64_t count_duplicates(struct world *world)
     return sum;
 }
 
-static void few_tell_of_a_death_and_none_passes_the_next_put_on(struct story *story)
+STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, .seeds = 2,
+      .is_dear = true)
 {
     enum { NODES = 60 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
@@ -91,7 +92,7 @@ static void few_tell_of_a_death_and_none_passes_the_next_put_on(struct story *st
 }
 
 /* The hub hears of the death from six others, before it would tell anybody. */
-static void quiet_gateway_answers_with_its_list(struct story *story)
+STORY(quiet_gateway_answers_with_its_list, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {
     enum { NODES = 40 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
@@ -105,7 +106,7 @@ static void quiet_gateway_answers_with_its_list(struct story *story)
 }
 
 /* Requests that name authors would add a kilobyte for each peer. */
-static void newly_met_peer_is_asked_about_no_author(struct story *story)
+STORY(newly_met_peer_is_asked_about_no_author, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     enum { NODES = 60, BYTES_A_PEER = 2500 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "");
@@ -124,7 +125,7 @@ static void newly_met_peer_is_asked_about_no_author(struct story *story)
 
 /* Small and large events of a site and of the hub arrive at once, although idle paths have closed.
  * More than 32 nodes would use relays. */
-static void near_nodes_behind_nats(struct story *story)
+STORY(near_nodes_behind_nats, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
 {
     static const char large[8000];
     struct world *world =
@@ -143,7 +144,7 @@ static void near_nodes_behind_nats(struct story *story)
     story_end(story);
 }
 
-static void death_on_a_lan_is_no_sign_of_a_nat(struct story *story)
+STORY(death_on_a_lan_is_no_sign_of_a_nat, .stores = IN_MEMORY, .seeds = 4)
 {
     enum { NODES = 8 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "");
@@ -161,7 +162,7 @@ static void death_on_a_lan_is_no_sign_of_a_nat(struct story *story)
 }
 
 /* As after a catch-up from a slow source, all have asked each other to pass events on. */
-static void lan_stops_expecting_nats(struct story *story)
+STORY(lan_stops_expecting_nats, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {
     enum { NODES = 36 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "");
@@ -178,7 +179,7 @@ static void lan_stops_expecting_nats(struct story *story)
     story_end(story);
 }
 
-static void more_members_than_addresses_are_told(struct story *story)
+STORY(more_members_than_addresses_are_told, .stores = IN_MEMORY, .seeds = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
@@ -203,32 +204,7 @@ static void more_members_than_addresses_are_told(struct story *story)
     story_end(story);
 }
 
-#define CROWD_STORY(name, seeds)                                                                   \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_MEMORY, seeds);                                                \
-    }
-
-CROWD_STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, 2)
-CROWD_STORY(quiet_gateway_answers_with_its_list, 2)
-CROWD_STORY(newly_met_peer_is_asked_about_no_author, 1)
-CROWD_STORY(near_nodes_behind_nats, 4)
-CROWD_STORY(death_on_a_lan_is_no_sign_of_a_nat, 4)
-CROWD_STORY(lan_stops_expecting_nats, 2)
-CROWD_STORY(more_members_than_addresses_are_told, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(few_tell_of_a_death_and_none_passes_the_next_put_on),
-        DEAR_STORY_TEST(quiet_gateway_answers_with_its_list),
-        DEAR_STORY_TEST(newly_met_peer_is_asked_about_no_author),
-        DEAR_STORY_TEST(near_nodes_behind_nats),
-        STORY_TEST(death_on_a_lan_is_no_sign_of_a_nat),
-        DEAR_STORY_TEST(lan_stops_expecting_nats),
-        STORY_TEST(more_members_than_addresses_are_told),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

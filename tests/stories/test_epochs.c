@@ -40,7 +40,7 @@ static size_t epochs_after_a_write(struct world *world)
     return count_epochs(world, 0);
 }
 
-static void silent_member_costs_an_epoch(struct story *story)
+STORY(silent_member_costs_an_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
     struct world *world = story_begin_with(story, 3, &(struct world_options){.restorable = true});
 
@@ -68,7 +68,7 @@ static void silent_member_costs_an_epoch(struct story *story)
 }
 
 /* No member has the lost event, so all vouch for the epoch. */
-static void snapshot_of_a_running_node(struct story *story)
+STORY(snapshot_of_a_running_node, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.restorable = true});
 
@@ -93,7 +93,7 @@ static void snapshot_of_a_running_node(struct story *story)
     story_end(story);
 }
 
-static void each_start_is_a_reboot(struct story *story)
+STORY(each_start_is_a_reboot, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
     struct world *world = story_begin(story, 2);
 
@@ -113,7 +113,8 @@ static bool is_half_way(struct world *world)
 }
 
 /* Two nodes join a hub whose epochs are far above the budget: by a floor, or with a restart. */
-static void new_nodes_take_all_epochs(struct story *story)
+STORY(new_nodes_take_all_epochs, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true,
+      .is_dear = true)
 {
     enum { EPOCHS = 150 };
     struct world *world = story_begin_with(
@@ -148,7 +149,7 @@ static void new_nodes_take_all_epochs(struct story *story)
     story_end(story);
 }
 
-static void readers_skip_a_replaced_put(struct story *story)
+STORY(readers_skip_a_replaced_put, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
     struct world *world = story_begin(story, 3);
     struct gossip_reader *reader;
@@ -223,7 +224,7 @@ static char *short_token(struct world *world, unsigned node, unsigned without)
 }
 
 /* n2's last event is the base, and names n1:1. n4 has that base, and another n1:1. */
-static void short_cursor_on_another_branch(struct story *story)
+STORY(short_cursor_on_another_branch, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
     struct world *world = story_begin(story, 4);
     struct author *first;
@@ -271,7 +272,8 @@ static void short_cursor_on_another_branch(struct story *story)
     story_end(story);
 }
 
-static void short_tokens_outlast_floors(struct story *story)
+STORY(short_tokens_outlast_floors, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true,
+      .is_dear = true)
 {
     static const struct gossip_retention all = {.size = sizeof(all)};
     struct world *world = story_begin_with(story, 1, &(struct world_options){.restorable = true});
@@ -299,7 +301,7 @@ static void short_tokens_outlast_floors(struct story *story)
     story_end(story);
 }
 
-static void many_authors_are_a_warning(struct story *story)
+STORY(many_authors_are_a_warning, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
     struct world *world = story_begin(story, 1);
     struct subject subject = {.gossip = world_gossip(world, 0),
@@ -317,24 +319,7 @@ static void many_authors_are_a_warning(struct story *story)
     story_end(story);
 }
 
-static void test_story(void **state)
-{
-    story_tell_over(*(story_teller **)*state, WORLD_SQLITE, 2);
-}
-
-/* clang-format off */
-#define TOLD(name) {#name, test_story, NULL, story_teardown, &(story_teller *){name}}
-#define DEAR_TOLD(name) {#name " (dear)", test_story, NULL, story_teardown, &(story_teller *){name}}
-/* clang-format on */
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TOLD(silent_member_costs_an_epoch),     TOLD(snapshot_of_a_running_node),
-        TOLD(each_start_is_a_reboot),           DEAR_TOLD(new_nodes_take_all_epochs),
-        TOLD(readers_skip_a_replaced_put),      TOLD(short_cursor_on_another_branch),
-        DEAR_TOLD(short_tokens_outlast_floors), TOLD(many_authors_are_a_warning),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

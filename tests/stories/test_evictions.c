@@ -51,7 +51,7 @@ static bool knows_why(struct world *world)
 
 /* All are there. */
 /* Its saves have become slow, which it would tell in an ack of the part with its own eviction. */
-static void the_evicted_acks_nothing(struct story *story)
+STORY(the_evicted_acks_nothing, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     struct story_lost lost = {.from = 1, .to = 0, .left = UINT32_MAX};
@@ -66,9 +66,8 @@ static void the_evicted_acks_nothing(struct story *story)
     assert_int_equal(standing(world, 1, 1), GOSSIP_STANDING_EVICTED);
     story_end(story);
 }
-STORY_OF_DISKS(the_evicted_acks_nothing)
 
-static void removed(struct story *story)
+STORY(removed)
 {
     struct world *world = story_begin(story, NODES);
 
@@ -95,11 +94,10 @@ static void removed(struct story *story)
     assert_int_equal(story_have(world, 2, 0), 0);
     story_end(story);
 }
-STORY(removed)
 
 /* n4 hears the removed one alone, and writes what has seen its later events. Then it learns of the
  * eviction, by a node that was down or by one that was there. */
-static void late_word(struct story *story)
+STORY(late_word)
 {
     struct world *world = story_begin(story, NODES);
 
@@ -131,11 +129,10 @@ static void late_word(struct story *story)
             assert_string_equal(story_log(world, i), "before saw-late");
     story_end(story);
 }
-STORY(late_word)
 
 /* n1 alone has heard the last words of the removed one, leaves it those, and is gone with them. So
  * it is removed again, of what is left; and they do not count when n1 comes back. */
-static void removed_again(struct story *story)
+STORY(removed_again)
 {
     struct world *world = story_begin(story, NODES);
 
@@ -167,7 +164,6 @@ static void removed_again(struct story *story)
             assert_string_equal(story_log(world, i), "before meanwhile");
     story_end(story);
 }
-STORY(removed_again)
 
 /* Gives a node that has not started yet rights, by a certificate of the cluster. */
 static void give_rights(struct world *world, unsigned node, unsigned rights)
@@ -184,7 +180,7 @@ static void give_rights(struct world *world, unsigned node, unsigned rights)
 
 /* n2 may evict, without the cluster's key; n1 may not. n4 hears of it from others alone, who then
  * have to tell it of n2 as well. */
-static void by_own_right(struct story *story)
+STORY(by_own_right, .stores = IN_MEMORY)
 {
     static const struct world_options options = {
         .crypto = WORLD_SODIUM, .unchecked = true, .stopped = true};
@@ -213,7 +209,6 @@ static void by_own_right(struct story *story)
     assert_int_equal(author_of(world, 3, 2).cut, 2);
     story_end(story);
 }
-STORY_OF_MEMORY(by_own_right)
 
 /* ---- Members gone bad. ---- */
 
@@ -267,7 +262,7 @@ static unsigned count_told(struct evil *evil)
 }
 
 /* It goes on talking: it is told why that is of no use, and nothing else. */
-static void goes_on_talking(struct story *story)
+STORY(goes_on_talking, .stores = IN_MEMORY)
 {
     struct world *world = begin_unchecked(story, 3);
     struct evil *evil = evil_create(world, "evil");
@@ -299,7 +294,7 @@ static void goes_on_talking(struct story *story)
 }
 
 /* An eviction that nobody with the right to it has signed changes nothing. */
-static void forged(struct story *story)
+STORY(forged, .stores = IN_MEMORY)
 {
     struct world *world = begin_unchecked(story, 3);
     struct evil *evil = evil_create(world, "evil");
@@ -359,7 +354,7 @@ static struct evil *admit(struct world *world, const struct deputy *deputy, cons
 }
 
 /* Whom it had admitted before stays; whom it admits afterwards is nobody, wherever it tries. */
-static void admits_no_more(struct story *story)
+STORY(admits_no_more, .stores = IN_MEMORY)
 {
     struct world *world = begin_unchecked(story, 3);
     struct evil *friend = evil_create(world, "friend");
@@ -395,7 +390,7 @@ static void admits_no_more(struct story *story)
 }
 
 /* It has admitted more members than an eviction has room for: what it has written stays. */
-static void has_admitted_many(struct story *story)
+STORY(has_admitted_many, .stores = IN_MEMORY)
 {
     static const struct world_options options = {
         .crypto = WORLD_SODIUM, .unchecked = true, .stopped = true};
@@ -436,24 +431,7 @@ static void has_admitted_many(struct story *story)
     story_end(story);
 }
 
-STORY_OF_MEMORY(goes_on_talking)
-STORY_OF_MEMORY(forged)
-STORY_OF_MEMORY(admits_no_more)
-STORY_OF_MEMORY(has_admitted_many)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(removed_again),
-        STORY_TEST(by_own_right),
-        STORY_TEST(removed),
-        STORY_TEST(the_evicted_acks_nothing),
-        STORY_TEST(late_word),
-        STORY_TEST(goes_on_talking),
-        STORY_TEST(forged),
-        STORY_TEST(admits_no_more),
-        STORY_TEST(has_admitted_many),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -17,7 +17,7 @@ static size_t count_silent(struct gossip *gossip, uint64_t silent_ms)
     return keys.size / GOSSIP_KEY_SIZE;
 }
 
-static void who_counts_as_silent(struct story *story)
+STORY(who_counts_as_silent, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
@@ -40,9 +40,8 @@ static void who_counts_as_silent(struct story *story)
     assert_int_equal(count_silent(gossip, 0), 0);
     story_end(story);
 }
-GUARD(who_counts_as_silent, WORLD_MEMORY)
 
-static void who_counts_for_a_majority(struct story *story)
+STORY(who_counts_for_a_majority, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
@@ -64,7 +63,6 @@ static void who_counts_for_a_majority(struct story *story)
     assert_false(member_expiry_hears_most(gossip->node));
     story_end(story);
 }
-GUARD(who_counts_for_a_majority, WORLD_MEMORY)
 
 static bool has_expired(struct gossip *gossip, const struct peer *guest)
 {
@@ -84,7 +82,7 @@ static struct gossip_cluster *lend_key(void *cluster)
     return copy;
 }
 
-static void who_removes_guests(struct story *story)
+STORY(who_removes_guests, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin_with(story, 1, (struct world_options){.crypto = WORLD_SODIUM});
     struct gossip *gossip = pause_all(world);
@@ -111,9 +109,8 @@ static void who_removes_guests(struct story *story)
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_EXPIRED), 1);
     story_end(story);
 }
-GUARD(who_removes_guests, WORLD_MEMORY)
 
-static void only_a_thousand_wait(struct story *story)
+STORY(only_a_thousand_wait, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin_with(story, 2, (struct world_options){.expiry_s = EXPIRY_S});
     struct gossip *gossip = pause_all(world);
@@ -136,10 +133,9 @@ static void only_a_thousand_wait(struct story *story)
     assert_int_equal(gossip->node->peers.out_count, 2);
     story_end(story);
 }
-GUARD(only_a_thousand_wait, WORLD_MEMORY)
 
 /* n1 has missed all word of a guest that n2 hears. */
-static void neighbours_are_asked_first(struct story *story)
+STORY(neighbours_are_asked_first, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin_with(story, 2, (struct world_options){.expiry_s = EXPIRY_S});
     struct gossip *gossip = world_gossip(world, 0);
@@ -165,15 +161,8 @@ static void neighbours_are_asked_first(struct story *story)
     assert_true(is_out(gossip, key_of(world, 2)));
     story_end(story);
 }
-GUARD(neighbours_are_asked_first, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(who_counts_as_silent),       STORY_TEST(who_counts_for_a_majority),
-        STORY_TEST(who_removes_guests),         STORY_TEST(only_a_thousand_wait),
-        STORY_TEST(neighbours_are_asked_first),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -153,7 +153,7 @@ static void end_with(struct story *story, const char *values)
     story_end(story);
 }
 
-static void who_has_what(struct story *story)
+STORY(who_has_what, .seeds = SEEDS)
 {
     struct world *world = begin_with(story, 4, 1 << 3);
     struct gossip *gossip = world_gossip(world, 0);
@@ -186,7 +186,7 @@ static void who_has_what(struct story *story)
 }
 
 /* The joiner needs the context at the floor to see that R replaces V. */
-static void joiner(struct story *story)
+STORY(joiner, .seeds = SEEDS)
 {
     struct world *world = begin(story, 2);
 
@@ -211,7 +211,7 @@ static void joiner(struct story *story)
     end_with(story, "S");
 }
 
-static void observer_joins(struct story *story)
+STORY(observer_joins, .seeds = SEEDS)
 {
     struct world *world = begin_with(story, 2, 1 << 2);
 
@@ -229,7 +229,7 @@ static void observer_joins(struct story *story)
 }
 
 /* What the floor covers and lacks is gone. What the absent node wrote is not. */
-static void away_too_long(struct story *story)
+STORY(away_too_long, .seeds = SEEDS)
 {
     struct world *world = begin(story, 3);
 
@@ -253,7 +253,7 @@ static void away_too_long(struct story *story)
     end_with(story, "");
 }
 
-static void both_sides_prune(struct story *story)
+STORY(both_sides_prune, .seeds = SEEDS)
 {
     struct world *world = begin(story, 4);
 
@@ -272,7 +272,7 @@ static void both_sides_prune(struct story *story)
 }
 
 /* Its new event has the dot of one that is pruned everywhere, so nobody can prove the fork. */
-static void set_back_unnoticed(struct story *story)
+STORY(set_back_unnoticed, .stores = ON_SQLITE)
 {
     struct world *world = begin(story, 3);
 
@@ -292,7 +292,7 @@ static void set_back_unnoticed(struct story *story)
     end_with(story, "W");
 }
 
-static void floor_leaves_value_out(struct story *story)
+STORY(floor_leaves_value_out, .seeds = SEEDS)
 {
     struct world *world = begin(story, 2);
 
@@ -338,7 +338,7 @@ static struct world *ignores_floor(struct story *story)
     return world;
 }
 
-static void present_members_ignore_floors(struct story *story)
+STORY(present_members_ignore_floors, .seeds = SEEDS)
 {
     struct world *world = ignores_floor(story);
 
@@ -358,7 +358,7 @@ static void end_with_export(struct story *story)
     story_end(story);
 }
 
-static void user_takes_ignored_floor(struct story *story)
+STORY(user_takes_ignored_floor, .seeds = SEEDS)
 {
     struct world *world = ignores_floor(story);
 
@@ -368,14 +368,14 @@ static void user_takes_ignored_floor(struct story *story)
     end_with_export(story);
 }
 
-static void one_member_returns_with_a_floor(struct story *story)
+STORY(one_member_returns_with_a_floor, .seeds = SEEDS)
 {
     offers_empty_floor(story, ABSENT);
     end_with_export(story);
 }
 
 /* The node never gets as far as its peer, so only a receipt can confirm its events. */
-static void peer_is_ahead(struct story *story)
+STORY(peer_is_ahead, .seeds = 1)
 {
     struct world *world = story_begin_with(
         story, 2, &(struct world_options){.unchecked = true, .budgets[GOSSIP_BUDGET_EVENTS] = 1});
@@ -391,7 +391,7 @@ static void peer_is_ahead(struct story *story)
     story_end(story);
 }
 
-static void claims_too_much(struct story *story)
+STORY(claims_too_much, .seeds = SEEDS)
 {
     struct world *world = begin(story, 2);
     struct gossip_node *liar = world_gossip(world, 1)->node;
@@ -414,7 +414,7 @@ static void claims_too_much(struct story *story)
 }
 
 /* R no longer counts, so V is the value again. Only the evictor still has it. */
-static void lagging_member_evicts(struct story *story)
+STORY(lagging_member_evicts, .seeds = SEEDS)
 {
     struct world *world = begin(story, 4);
 
@@ -477,7 +477,7 @@ static bool is_half_way(struct world *world)
 }
 
 /* Many pages, one of many chunks, over a link that loses; and nothing is left after the deletes. */
-static void many_values(struct story *story)
+STORY(many_values, .seeds = SEEDS)
 {
     enum { COUNT = 130, LARGE = 200000, USUAL = 8000 };
     struct world *world = begin(story, 2);
@@ -524,7 +524,7 @@ static void many_values(struct story *story)
 }
 
 /* A writer whose context is below the floor still replaces only what it was shown. */
-static void old_context(struct story *story)
+STORY(old_context, .seeds = SEEDS)
 {
     struct world *world = begin(story, 2);
     char *context;
@@ -539,7 +539,7 @@ static void old_context(struct story *story)
     end_with(story, "X W");
 }
 
-static void rules(struct story *story)
+STORY(rules, .seeds = SEEDS)
 {
     struct world *world = begin(story, 1);
 
@@ -617,7 +617,7 @@ static void end_corrected(struct story *story, const char *believed, const char 
 }
 
 /* n2 has more values than it counts at once. */
-static void revived_against_floor(struct story *story)
+STORY(revived_against_floor, .seeds = 1)
 {
     struct world *world = begin(story, 2);
 
@@ -628,20 +628,20 @@ static void revived_against_floor(struct story *story)
     end_corrected(story, "V", "");
 }
 
-static void revived_against_archive(struct story *story)
+STORY(revived_against_archive, .seeds = 1)
 {
     revives(begin(story, 2), NULL, false);
     end_corrected(story, "V", "");
 }
 
-static void revived_beside_value(struct story *story)
+STORY(revived_beside_value, .seeds = 1)
 {
     revives(begin(story, 2), "W", true);
     end_corrected(story, "W V", "W");
 }
 
 /* n3 took an honest floor long ago. It gets V when it compares values. */
-static void revived_at_old_taker(struct story *story)
+STORY(revived_at_old_taker, .seeds = 1)
 {
     struct world *world = begin(story, 2);
 
@@ -656,7 +656,7 @@ static void revived_at_old_taker(struct story *story)
 
 /* R replaces V and spares X. n1 gives n3 a floor without X, and then shows V again. A delete by n3
  * could not spare X. */
-static void taker_deletes_nothing(struct story *story)
+STORY(taker_deletes_nothing, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip_node *liar = world_gossip(world, 0)->node;
@@ -692,7 +692,7 @@ static void taker_deletes_nothing(struct story *story)
 }
 
 /* A limit: the eviction cuts the delete of n1, but n1 has made n2 repeat it. */
-static void delete_outlasts_cut(struct story *story)
+STORY(delete_outlasts_cut, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct gossip_node *liar = world_gossip(world, 0)->node;
@@ -717,7 +717,7 @@ static void delete_outlasts_cut(struct story *story)
 }
 
 /* The marks of n1 count V, but its row is gone. */
-static void lost_row_deletes_nothing(struct story *story)
+STORY(lost_row_deletes_nothing, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip_node *damaged = world_gossip(world, 0)->node;
@@ -738,7 +738,7 @@ static void lost_row_deletes_nothing(struct story *story)
 }
 
 /* The floor of n1 takes over 20 minutes. n2 gets its turn before; without n2, n1 gets more time. */
-static void slow_giver(struct story *story)
+STORY(slow_giver, .seeds = 2)
 {
     struct world *world = begin(story, 2);
     bool has_choice = story->seed % 2 == 0;
@@ -761,7 +761,7 @@ static void slow_giver(struct story *story)
 }
 
 /* n1 has twelve epochs. A budget of one a day has room for ten at once. */
-static void authors_have_a_budget(struct story *story)
+STORY(authors_have_a_budget, .seeds = 1)
 {
     struct world *world = story_begin_with(
         story, 1, &(struct world_options){.unchecked = true, .budgets[GOSSIP_BUDGET_EPOCHS] = 1});
@@ -785,7 +785,7 @@ static void authors_have_a_budget(struct story *story)
 }
 
 /* n1 is restored from before it knew n2, so nobody keeps it from pruning its new branch. */
-static void values_of_a_pruned_branch_survive(struct story *story)
+STORY(values_of_a_pruned_branch_survive, .stores = ON_SQLITE)
 {
     struct world *world = begin(story, 1);
 
@@ -807,7 +807,7 @@ static void values_of_a_pruned_branch_survive(struct story *story)
 }
 
 /* Fifteen nodes have taken a floor. When idle, none polls all its peers every five minutes. */
-static void takers_are_quiet(struct story *story)
+STORY(takers_are_quiet, .seeds = 1)
 {
     enum { NODES = 16 };
     struct world *world =
@@ -829,65 +829,7 @@ static void takers_are_quiet(struct story *story)
     end_with(story, "V");
 }
 
-STORY_OF_DISKS(values_of_a_pruned_branch_survive)
-LONG_STORY(takers_are_quiet, 1)
-LONG_STORY(who_has_what, SEEDS)
-LONG_STORY(joiner, SEEDS)
-LONG_STORY(observer_joins, SEEDS)
-LONG_STORY(away_too_long, SEEDS)
-LONG_STORY(both_sides_prune, SEEDS)
-STORY_OF_DISKS(set_back_unnoticed)
-LONG_STORY(floor_leaves_value_out, SEEDS)
-LONG_STORY(present_members_ignore_floors, SEEDS)
-LONG_STORY(one_member_returns_with_a_floor, SEEDS)
-LONG_STORY(user_takes_ignored_floor, SEEDS)
-LONG_STORY(peer_is_ahead, 1)
-LONG_STORY(claims_too_much, SEEDS)
-LONG_STORY(lagging_member_evicts, SEEDS)
-LONG_STORY(many_values, SEEDS)
-LONG_STORY(old_context, SEEDS)
-LONG_STORY(rules, SEEDS)
-LONG_STORY(revived_against_floor, 1)
-LONG_STORY(revived_against_archive, 1)
-LONG_STORY(revived_beside_value, 1)
-LONG_STORY(revived_at_old_taker, 1)
-LONG_STORY(taker_deletes_nothing, 1)
-LONG_STORY(delete_outlasts_cut, 1)
-LONG_STORY(lost_row_deletes_nothing, 1)
-LONG_STORY(slow_giver, 2)
-LONG_STORY(authors_have_a_budget, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(who_has_what),
-        STORY_TEST(joiner),
-        STORY_TEST(observer_joins),
-        STORY_TEST(away_too_long),
-        STORY_TEST(both_sides_prune),
-        STORY_TEST(set_back_unnoticed),
-        STORY_TEST(floor_leaves_value_out),
-        STORY_TEST(present_members_ignore_floors),
-        STORY_TEST(one_member_returns_with_a_floor),
-        STORY_TEST(user_takes_ignored_floor),
-        STORY_TEST(peer_is_ahead),
-        STORY_TEST(claims_too_much),
-        STORY_TEST(lagging_member_evicts),
-        STORY_TEST(many_values),
-        STORY_TEST(old_context),
-        STORY_TEST(rules),
-        STORY_TEST(values_of_a_pruned_branch_survive),
-        STORY_TEST(takers_are_quiet),
-        STORY_TEST(revived_against_floor),
-        STORY_TEST(revived_against_archive),
-        STORY_TEST(revived_beside_value),
-        STORY_TEST(revived_at_old_taker),
-        STORY_TEST(taker_deletes_nothing),
-        STORY_TEST(delete_outlasts_cut),
-        STORY_TEST(lost_row_deletes_nothing),
-        STORY_TEST(slow_giver),
-        STORY_TEST(authors_have_a_budget),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -224,12 +224,12 @@ static void try_all(struct story *story, bool (*attempt)(struct story *, enum fa
     }
 }
 
-static void pruning(struct story *story)
+STORY(pruning, .seeds = 1)
 {
     try_all(story, try_pruning, 1);
 }
 
-static void taking(struct story *story)
+STORY(taking, .seeds = 1, .is_dear = true)
 {
     try_all(story, try_taking, 3);
 }
@@ -245,7 +245,7 @@ static int tell_large(struct world *world, unsigned node)
 }
 
 /* The peer goes on writing, so it is ahead of the node that can save nothing. */
-static void way_out_of_full_disk(struct story *story)
+STORY(way_out_of_full_disk, .seeds = 1, .is_dear = true)
 {
     struct world *world;
 
@@ -276,7 +276,7 @@ static void way_out_of_full_disk(struct story *story)
 }
 
 /* The table is of a program that was compiled when its functions ended before commit. */
-static void table_without_commit(struct story *story)
+STORY(table_without_commit, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = world_gossip(world, 0);
@@ -306,20 +306,7 @@ static void table_without_commit(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(pruning, 1)
-LONG_STORY(taking, 1)
-LONG_STORY(way_out_of_full_disk, 1)
-LONG_STORY(table_without_commit, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(pruning),
-        DEAR_STORY_TEST(taking),
-        DEAR_STORY_TEST(way_out_of_full_disk),
-
-        STORY_TEST(table_without_commit),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

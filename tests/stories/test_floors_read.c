@@ -186,7 +186,7 @@ static void put(struct world *world, unsigned node, unsigned number)
     assert_true(world_publish_with(world, node, &publication));
 }
 
-static void as_its_twin(struct story *story)
+STORY(as_its_twin, .seeds = 3)
 {
     struct world *world = begin(story, 3);
     struct twin twin = {.gossip = world_gossip(world, 1), .random = {story->seed}};
@@ -246,7 +246,7 @@ static void pops(struct gossip *gossip, uint64_t seq, unsigned alarm_count)
     assert_int_equal(alarms(gossip), alarm_count);
 }
 
-static void unread_events(struct story *story)
+STORY(unread_events, .seeds = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = world_gossip(world, 0);
@@ -275,7 +275,7 @@ static void unread_events(struct story *story)
 }
 
 /* The cursor covers an event that this node has delivered after an unread one. */
-static void cursor_of_another_node(struct story *story)
+STORY(cursor_of_another_node, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip;
@@ -300,7 +300,7 @@ static bool has_taken(struct world *world)
     return world_gossip(world, 2)->node->floor.marks.taken > 0;
 }
 
-static void litter(struct story *story)
+STORY(litter, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct gossip *gossip = world_gossip(world, 2);
@@ -328,7 +328,7 @@ static void litter(struct story *story)
     story_end(story);
 }
 
-static void ancestor(struct story *story)
+STORY(ancestor, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip_event event;
@@ -348,7 +348,7 @@ static void ancestor(struct story *story)
     story_end(story);
 }
 
-static void evicts_pruned_author(struct story *story)
+STORY(evicts_pruned_author, .seeds = 1)
 {
     struct world *world = begin(story, 3);
 
@@ -361,7 +361,7 @@ static void evicts_pruned_author(struct story *story)
     story_end(story);
 }
 
-static void cut_below_floor(struct story *story)
+STORY(cut_below_floor, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct gossip_event event;
@@ -448,7 +448,7 @@ static void damage_mark(struct gossip *gossip, uint64_t *mark, uint64_t value, c
     *mark = sound;
 }
 
-static void damage(struct story *story)
+STORY(damage, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct floor_marks *marks;
@@ -474,22 +474,7 @@ static void damage(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(as_its_twin, 3)
-LONG_STORY(unread_events, 1)
-LONG_STORY(cursor_of_another_node, 1)
-LONG_STORY(litter, 1)
-LONG_STORY(ancestor, 1)
-LONG_STORY(evicts_pruned_author, 1)
-LONG_STORY(cut_below_floor, 1)
-LONG_STORY(damage, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(as_its_twin),     STORY_TEST(unread_events), STORY_TEST(cursor_of_another_node),
-        STORY_TEST(litter),          STORY_TEST(ancestor),      STORY_TEST(evicts_pruned_author),
-        STORY_TEST(cut_below_floor), STORY_TEST(damage),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -82,26 +82,18 @@ static void serve(struct story *story, size_t size)
     story_end(story);
 }
 
-static void run_from_memory(struct story *story)
+STORY(run_from_memory, .seeds = 1)
 {
     serve(story, 1);
 }
 
 /* To choose the run, the node reads five large events. It keeps only four in memory. */
-static void run_that_is_read_again(struct story *story)
+STORY(run_that_is_read_again, .seeds = 1, .is_dear = true)
 {
     serve(story, GOSSIP_PAYLOAD_MAX);
 }
 
-LONG_STORY(run_from_memory, 1)
-LONG_STORY(run_that_is_read_again, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(run_from_memory),
-        DEAR_STORY_TEST(run_that_is_read_again),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -49,7 +49,7 @@ static void be_busy(struct world *world, unsigned writers, uint64_t ms)
     }
 }
 
-static void busy_is_sound(struct story *story)
+STORY(busy_is_sound, .seeds = 2, .is_dear = true)
 {
     struct world *world = story_begin(story, NODES);
 
@@ -75,7 +75,7 @@ static bool both_say_stuck(struct world *world)
 }
 
 /* Digests pass, and no piece of a large event. */
-static void stuck_says_so(struct story *story)
+STORY(stuck_says_so, .seeds = 4)
 {
     static const uint8_t large[3000];
     struct world *world = story_begin(story, NODES);
@@ -96,7 +96,7 @@ static void stuck_says_so(struct story *story)
     story_end(story);
 }
 
-static void budget_is_told(struct story *story)
+STORY(budget_is_told, .seeds = 2)
 {
     struct world *world = story_begin_with(
         story, 2, &(struct world_options){.budgets = {[GOSSIP_BUDGET_EVENTS] = 20}});
@@ -115,7 +115,7 @@ static void budget_is_told(struct story *story)
 }
 
 /* With even seeds the authors need several lists. */
-static void catches_up_with_the_busy(struct story *story)
+STORY(catches_up_with_the_busy, .seeds = 2)
 {
     unsigned writers = story->seed % 2 == 0 ? 45 : 2;
     struct world *world =
@@ -157,7 +157,7 @@ static bool is_long_quiet(struct world *world, unsigned other)
 }
 
 /* A way of n1 closes while it is unused. The others hear both ends. */
-static void closed_way_is_no_alarm(struct story *story)
+STORY(closed_way_is_no_alarm, .seeds = 4)
 {
     struct world *world = story_begin(story, NODES);
     unsigned turn = 0;
@@ -173,7 +173,7 @@ static void closed_way_is_no_alarm(struct story *story)
 }
 
 /* After a long partition the usual hellos are rare. */
-static void call_finds_a_healed_member(struct story *story)
+STORY(call_finds_a_healed_member, .seeds = 4)
 {
     struct world *world = story_begin(story, 2);
     struct gossip_peer peer;
@@ -193,20 +193,7 @@ static void call_finds_a_healed_member(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(call_finds_a_healed_member, 4)
-LONG_STORY(busy_is_sound, 2)
-LONG_STORY(stuck_says_so, 4)
-LONG_STORY(budget_is_told, 2)
-LONG_STORY(catches_up_with_the_busy, 2)
-LONG_STORY(closed_way_is_no_alarm, 4)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(busy_is_sound),     STORY_TEST(stuck_says_so),
-        STORY_TEST(budget_is_told),         STORY_TEST(catches_up_with_the_busy),
-        STORY_TEST(closed_way_is_no_alarm), STORY_TEST(call_finds_a_healed_member),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -34,7 +34,7 @@ static enum gossip_join_state state_of(struct world *world, unsigned node, unsig
 }
 
 /* Nobody knows anybody until the names are there; then all move, with nobody's knowledge. */
-static void names_come_and_move(struct story *story)
+STORY(names_come_and_move)
 {
     struct world *world =
         story_begin_with(story, NODES, &(struct world_options){.unconnected = true});
@@ -62,7 +62,7 @@ static void names_come_and_move(struct story *story)
     story_end(story);
 }
 
-static void what_cannot_be_joined(struct story *story)
+STORY(what_cannot_be_joined, .stores = IN_MEMORY)
 {
     struct world *world = story_begin(story, 2);
     struct gossip *gossip = world_gossip(world, 1);
@@ -80,9 +80,6 @@ static void what_cannot_be_joined(struct story *story)
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS)); /* They know each other. */
     story_end(story);
 }
-
-STORY(names_come_and_move)
-STORY_OF_MEMORY(what_cannot_be_joined)
 
 /* A node that crashes and starts again many times in a few seconds is heard each time. */
 static void test_many_starts(void **state)
@@ -107,9 +104,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_many_starts),
-        STORY_TEST(names_come_and_move),
-        STORY_TEST(what_cannot_be_joined),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

@@ -99,7 +99,8 @@ static void require_writes(void)
     assert_true(world_values_agree(world));
 }
 
-static void store_prunes_down_and_keeps_the_usual_history(struct story *story)
+STORY(store_prunes_down_and_keeps_the_usual_history, .stores = ON_SQLITE, .seed = 1,
+      .is_dear = true)
 {
     static const uint64_t first_limits[] = {LIMIT, 0, 8 * (uint64_t)LIMIT};
     uint64_t usual = 0;
@@ -117,10 +118,9 @@ static void store_prunes_down_and_keeps_the_usual_history(struct story *story)
         story_end(story);
     }
 }
-GUARD(store_prunes_down_and_keeps_the_usual_history, WORLD_SQLITE)
 
 /* This store has filled quickly, and has room for a compaction, which would take most events. */
-static void no_compaction_follows_at_once(struct story *story)
+STORY(no_compaction_follows_at_once, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     begin_grown(story, 0, 500, 3500);
     restart_with(3 * (uint64_t)LIMIT);
@@ -128,10 +128,9 @@ static void no_compaction_follows_at_once(struct story *story)
     assert_in_range(room_now().used, LIMIT, 2 * LIMIT);
     story_end(story);
 }
-GUARD(no_compaction_follows_at_once, WORLD_SQLITE)
 
 /* The events fit, but their values must first grow by more than the limit leaves. */
-static void limit_at_about_the_present_size(struct story *story)
+STORY(limit_at_about_the_present_size, .stores = ON_SQLITE, .seed = 1)
 {
     begin_grown(story, 0, 2000, 480);
     restart_with(LIMIT);
@@ -139,9 +138,8 @@ static void limit_at_about_the_present_size(struct story *story)
     require_writes();
     story_end(story);
 }
-GUARD(limit_at_about_the_present_size, WORLD_SQLITE)
 
-static void deletes_do_not_enlarge_a_store_whose_values_fit(struct story *story)
+STORY(deletes_do_not_enlarge_a_store_whose_values_fit, .stores = ON_SQLITE, .seed = 1)
 {
     uint64_t used;
 
@@ -160,10 +158,9 @@ static void deletes_do_not_enlarge_a_store_whose_values_fit(struct story *story)
     require_writes();
     story_end(story);
 }
-GUARD(deletes_do_not_enlarge_a_store_whose_values_fit, WORLD_SQLITE)
 
 /* The deleted values are the newest, so all others must be pruned before any room is freed. */
-static void deleting_values_that_do_not_fit_is_a_way_out(struct story *story)
+STORY(deleting_values_that_do_not_fit_is_a_way_out, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     static const struct {
         unsigned staying;
@@ -191,9 +188,8 @@ static void deleting_values_that_do_not_fit_is_a_way_out(struct story *story)
         story_end(story);
     }
 }
-GUARD(deleting_values_that_do_not_fit_is_a_way_out, WORLD_SQLITE)
 
-static void restart_of_a_full_store_refuses_no_delete(struct story *story)
+STORY(restart_of_a_full_store_refuses_no_delete, .stores = ON_SQLITE, .seed = 1)
 {
     begin_limited(story, LIMIT);
     write_keys("fills", 1000, 1000, 3000);
@@ -203,9 +199,8 @@ static void restart_of_a_full_store_refuses_no_delete(struct story *story)
     assert_int_equal(try_key("absent", 0, 0), GOSSIP_OK);
     story_end(story);
 }
-GUARD(restart_of_a_full_store_refuses_no_delete, WORLD_SQLITE)
 
-static void volume_that_lacks_room_says_how_much(struct story *story)
+STORY(volume_that_lacks_room_says_how_much, .stores = ON_SQLITE, .seed = 1)
 {
     uint64_t lacks;
 
@@ -223,10 +218,9 @@ static void volume_that_lacks_room_says_how_much(struct story *story)
     require_writes();
     story_end(story);
 }
-GUARD(volume_that_lacks_room_says_how_much, WORLD_SQLITE)
 
 /* The node ends at a sync, which has saved what the seed decides. Then the power fails. */
-static void crash_at_any_sync_loses_nothing(struct story *story)
+STORY(crash_at_any_sync_loses_nothing, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     uint64_t crashes = 0;
 
@@ -244,20 +238,8 @@ static void crash_at_any_sync_loses_nothing(struct story *story)
     }
     assert_true(crashes > 5);
 }
-GUARD(crash_at_any_sync_loses_nothing, WORLD_SQLITE)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(store_prunes_down_and_keeps_the_usual_history),
-        DEAR_STORY_TEST(no_compaction_follows_at_once),
-        STORY_TEST(limit_at_about_the_present_size),
-        STORY_TEST(deletes_do_not_enlarge_a_store_whose_values_fit),
-        DEAR_STORY_TEST(deleting_values_that_do_not_fit_is_a_way_out),
-        STORY_TEST(restart_of_a_full_store_refuses_no_delete),
-        STORY_TEST(volume_that_lacks_room_says_how_much),
-        DEAR_STORY_TEST(crash_at_any_sync_loses_nothing),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

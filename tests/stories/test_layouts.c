@@ -93,7 +93,7 @@ static size_t count_silent(struct world *world, uint64_t ms)
     return keys.size / GOSSIP_KEY_SIZE;
 }
 
-static void as_in_a_mesh(struct story *story)
+STORY(as_in_a_mesh, .seeds = 6)
 {
     struct world *world = begin(story);
     struct gossip_pruned pruned;
@@ -121,7 +121,7 @@ static void as_in_a_mesh(struct story *story)
 }
 
 /* The member that stops is an end of the line, and no gateway. */
-static void one_is_gone(struct story *story)
+STORY(one_is_gone, .seeds = 6)
 {
     struct world *world = begin(story);
     unsigned gone = story->seed % LAYOUTS == LINE ? 0 : 2;
@@ -143,7 +143,7 @@ static void one_is_gone(struct story *story)
 }
 
 /* A node is back that the others have given up, and with it those behind it. */
-static void absent_are_found_again(struct story *story)
+STORY(absent_are_found_again, .seeds = 18)
 {
     struct world *world = begin(story);
     unsigned gone = (unsigned)(story->seed / 6 % 3);
@@ -210,7 +210,7 @@ static uint64_t visit(struct world *world)
     return ms;
 }
 
-static void cut_off_removes_nobody(struct story *story)
+STORY(cut_off_removes_nobody, .seeds = 3)
 {
     struct world *world = begin_with_guests(story, 1);
 
@@ -274,7 +274,7 @@ static struct cost cost_after(struct world *world, unsigned guests)
 }
 
 /* GOSSIP_TEST_GUESTS=1000 takes minutes. */
-static void guests_go_by_themselves(struct story *story)
+STORY(guests_go_by_themselves, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     const char *asked = getenv("GOSSIP_TEST_GUESTS");
     unsigned guests = asked != NULL      ? (unsigned)strtoul(asked, NULL, 10)
@@ -291,26 +291,7 @@ static void guests_go_by_themselves(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(as_in_a_mesh, 6)
-LONG_STORY(one_is_gone, 6)
-LONG_STORY(absent_are_found_again, 18)
-LONG_STORY(cut_off_removes_nobody, 3)
-
-static void test_guests_go_by_themselves(void **state)
-{
-    (void)state;
-    story_tell_over(guests_go_by_themselves, WORLD_MEMORY, 1);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(as_in_a_mesh),
-        STORY_TEST(one_is_gone),
-        STORY_TEST(absent_are_found_again),
-        STORY_TEST(cut_off_removes_nobody),
-        DEAR_STORY_TEST(guests_go_by_themselves),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

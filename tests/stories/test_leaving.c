@@ -25,7 +25,7 @@ static void count_notices(void *context, uint64_t time_ms, const char *line)
 }
 
 /* n3 leaves and stops. n4 only stops, and both other nodes say so. */
-static void member_that_has_left_is_not_silent(struct story *story)
+STORY(member_that_has_left_is_not_silent, .seeds = 3)
 {
     struct world *world = story_begin(story, 4);
     struct called_silent called = {0};
@@ -47,7 +47,7 @@ static void member_that_has_left_is_not_silent(struct story *story)
     story_end(story);
 }
 
-static void restored_node_waits_before_it_prunes_alone(struct story *story)
+STORY(restored_node_waits_before_it_prunes_alone, .stores = ON_SQLITE)
 {
     const struct gossip_retention all = {.size = sizeof(all)};
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
@@ -71,7 +71,7 @@ static void restored_node_waits_before_it_prunes_alone(struct story *story)
     story_end(story);
 }
 
-static void node_alone_waits_if_its_rules_say_so(struct story *story)
+STORY(node_alone_waits_if_its_rules_say_so, .stores = ON_SQLITE)
 {
     const struct gossip_retention all = {.size = sizeof(all), .alone_ms = GOSSIP_ALONE_MS};
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
@@ -87,17 +87,7 @@ static void node_alone_waits_if_its_rules_say_so(struct story *story)
     story_end(story);
 }
 
-STORY_OF_DISKS(node_alone_waits_if_its_rules_say_so)
-STORY_OF_DISKS(restored_node_waits_before_it_prunes_alone)
-LONG_STORY(member_that_has_left_is_not_silent, 3)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(member_that_has_left_is_not_silent),
-        STORY_TEST(node_alone_waits_if_its_rules_say_so),
-        STORY_TEST(restored_node_waits_before_it_prunes_alone),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -71,7 +71,7 @@ static void certify(struct world *world, unsigned node, const struct write_limit
     world_run(world, 2 * STORY_MINUTE_MS);
 }
 
-static void widest_certificate_counts(struct story *story)
+STORY(widest_certificate_counts, .seeds = 4)
 {
     struct world *world = begin(story);
     struct text reason = {0};
@@ -98,7 +98,7 @@ static void widest_certificate_counts(struct story *story)
 }
 
 /* One node takes a branch, and another refuses the other. The owner copies only what it may. */
-static void fork_across_the_limit(struct story *story)
+STORY(fork_across_the_limit, .stores = ON_SQLITE)
 {
     struct world *world = begin(story);
 
@@ -125,7 +125,7 @@ static void fork_across_the_limit(struct story *story)
     story_end(story);
 }
 
-static void floor_only_by_order(struct story *story)
+STORY(floor_only_by_order, .seeds = 1)
 {
     const struct gossip_retention all = {.size = sizeof(all), .prunes_unread = true};
     const struct gossip_publication beat = {
@@ -163,7 +163,7 @@ static void floor_only_by_order(struct story *story)
 }
 
 /* It stays alive, and never says what it has. */
-static void liar_keeps_nobody_unready(struct story *story)
+STORY(liar_keeps_nobody_unready, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
     struct text reason = {0};
@@ -181,7 +181,7 @@ static void liar_keeps_nobody_unready(struct story *story)
 }
 
 /* The first node hears it before any other member, and gets no answer. */
-static void mute_member_stops_no_new_cluster(struct story *story)
+STORY(mute_member_stops_no_new_cluster, .seeds = 3)
 {
     struct world *world = story_begin_with(story, 1, &(struct world_options){.rogue = &rogue_ops});
     struct text reason = {0};
@@ -206,7 +206,7 @@ static void mute_member_stops_no_new_cluster(struct story *story)
 }
 
 /* It says that it is older, and promises events. The others join in a line meanwhile, or never. */
-static void claims_stop_no_new_cluster(struct story *story)
+STORY(claims_stop_no_new_cluster, .seeds = 3)
 {
     struct world *world = story_begin_with(story, 1, &(struct world_options){.rogue = &rogue_ops});
     struct text reason = {0};
@@ -229,7 +229,7 @@ static void claims_stop_no_new_cluster(struct story *story)
 }
 
 /* A member without a limit is waited for, but only a minute if it does not say what it has. */
-static void mute_peer_keeps_nobody_unready(struct story *story)
+STORY(mute_peer_keeps_nobody_unready, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
     struct text reason = {0};
@@ -248,7 +248,7 @@ static void mute_peer_keeps_nobody_unready(struct story *story)
 }
 
 /* The new node is to join the office, which is down. Only a shop finds it. */
-static void shop_alone_makes_nobody_ready(struct story *story)
+STORY(shop_alone_makes_nobody_ready, .seeds = 1)
 {
     struct world *world =
         story_begin_with(story, 3, &(struct world_options){.stopped = true, .unconnected = true});
@@ -277,7 +277,7 @@ static void shop_alone_makes_nobody_ready(struct story *story)
 }
 
 /* A new node has only a part from a limited member, and then meets another new node. */
-static void part_from_a_shop_is_not_the_whole(struct story *story)
+STORY(part_from_a_shop_is_not_the_whole, .seeds = 2)
 {
     static const uint8_t payload[1500];
     struct world *world = story_begin_with(
@@ -443,16 +443,6 @@ static void test_longest_certificate_fits(void **state)
     gossip_cluster_destroy(cluster);
 }
 
-LONG_STORY(widest_certificate_counts, 4)
-STORY_OF_DISKS(fork_across_the_limit)
-LONG_STORY(floor_only_by_order, 1)
-LONG_STORY(liar_keeps_nobody_unready, 1)
-LONG_STORY(mute_member_stops_no_new_cluster, 3)
-LONG_STORY(claims_stop_no_new_cluster, 3)
-LONG_STORY(mute_peer_keeps_nobody_unready, 1)
-LONG_STORY(shop_alone_makes_nobody_ready, 1)
-LONG_STORY(part_from_a_shop_is_not_the_whole, 2)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -460,16 +450,7 @@ int main(void)
         cmocka_unit_test(test_certificates_that_no_node_reads),
         cmocka_unit_test(test_former_seed_gives_a_thief_no_more),
         cmocka_unit_test(test_longest_certificate_fits),
-        STORY_TEST(widest_certificate_counts),
-        STORY_TEST(fork_across_the_limit),
-        STORY_TEST(floor_only_by_order),
-        STORY_TEST(liar_keeps_nobody_unready),
-        STORY_TEST(mute_member_stops_no_new_cluster),
-        STORY_TEST(claims_stop_no_new_cluster),
-        STORY_TEST(mute_peer_keeps_nobody_unready),
-        STORY_TEST(shop_alone_makes_nobody_ready),
-        STORY_TEST(part_from_a_shop_is_not_the_whole),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

@@ -199,7 +199,18 @@ static void disturb(struct splitmix *lots, struct world *world, unsigned node)
     }
 }
 
-static void newest_are_the_last(struct story *story)
+static void tell_met(void)
+{
+    for (size_t i = 0; i < LOG_MAX; i++)
+        gossip_vclock_clear(&shown[i].clock);
+    print_message("newest: %" PRIu64 " logs of %" PRIu64 " events (%" PRIu64 " contested, %" PRIu64
+                  " after one with a greater stamp), asked %" PRIu64 " times, %" PRIu64 " found\n",
+                  met.logs, met.events, met.contested, met.out_of_order, met.asked, met.found);
+    if (getenv("GOSSIP_TEST_SEED") == NULL && getenv("GOSSIP_TEST_SEEDS") == NULL)
+        assert_true(met.contested > 0 && met.out_of_order > 0);
+}
+
+STORY(newest_are_the_last, .then = tell_met)
 {
     struct world *world = story_begin(story, 4);
     struct splitmix lots = {story->seed};
@@ -220,24 +231,7 @@ static void newest_are_the_last(struct story *story)
     story_end(story);
 }
 
-STORY(newest_are_the_last)
-
-static int tell_met(void **state)
-{
-    (void)state;
-    for (size_t i = 0; i < LOG_MAX; i++)
-        gossip_vclock_clear(&shown[i].clock);
-    print_message("newest: %" PRIu64 " logs of %" PRIu64 " events (%" PRIu64 " contested, %" PRIu64
-                  " after one with a greater stamp), asked %" PRIu64 " times, %" PRIu64 " found\n",
-                  met.logs, met.events, met.contested, met.out_of_order, met.asked, met.found);
-    if (getenv("GOSSIP_TEST_SEED") == NULL && getenv("GOSSIP_TEST_SEEDS") == NULL)
-        assert_true(met.contested > 0 && met.out_of_order > 0);
-    return 0;
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORY_TEST(newest_are_the_last)};
-
-    return cmocka_run_group_tests(tests, NULL, tell_met);
+    return STORIES_RUN();
 }

@@ -49,7 +49,7 @@ static uint64_t catch_up(struct world *world, const struct virtual_link *link, u
     return world_now(world) - begun_ms;
 }
 
-static void slow_link_is_filled(struct story *story)
+STORY(slow_link_is_filled, .stores = IN_MEMORY, .seeds = 3)
 {
     struct world *world = begin(story, (struct world_options){0});
     uint64_t before = story_stats(world, 0).bytes_sent;
@@ -62,7 +62,7 @@ static void slow_link_is_filled(struct story *story)
 }
 
 /* Nodes that have just met know that their link is short. */
-static void first_burst_is_pushed(struct story *story)
+STORY(first_burst_is_pushed, .stores = IN_MEMORY, .seeds = 3)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.stopped = true});
     uint64_t pulls;
@@ -80,7 +80,7 @@ static void first_burst_is_pushed(struct story *story)
     story_end(story);
 }
 
-static void heavy_loss(struct story *story)
+STORY(heavy_loss, .stores = IN_MEMORY, .seeds = 3)
 {
     struct world *world = begin(story, (struct world_options){0});
     struct virtual_link link = {.latency_ms = 20, .bandwidth = 1250000, .loss_ppm = 150000};
@@ -89,7 +89,7 @@ static void heavy_loss(struct story *story)
     story_end(story);
 }
 
-static void rate_is_capped(struct story *story)
+STORY(rate_is_capped, .stores = IN_MEMORY, .seeds = 3)
 {
     struct world *world = begin(story, (struct world_options){.rate_max = 50000});
 
@@ -98,7 +98,7 @@ static void rate_is_capped(struct story *story)
 }
 
 /* The writer needs half of the link. Now and then a pull is lost. */
-static void steady_writer(struct story *story)
+STORY(steady_writer, .stores = IN_MEMORY, .seeds = 10)
 {
     struct world *world = begin(story, (struct world_options){0});
 
@@ -114,7 +114,7 @@ static void steady_writer(struct story *story)
 }
 
 /* With half of the seeds the nodes have had the time to learn that their link was short. */
-static void large_datagrams_are_lost(struct story *story)
+STORY(large_datagrams_are_lost, .stores = IN_MEMORY)
 {
     struct world *world = story_begin(story, 2);
     uint64_t begun_ms;
@@ -133,7 +133,7 @@ static void large_datagrams_are_lost(struct story *story)
 }
 
 /* The node has more events than flows may hold. */
-static void false_acks(struct story *story)
+STORY(false_acks, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     struct world *world =
         begin(story, (struct world_options){.rogue = &rogue_ops, .unchecked = true});
@@ -153,7 +153,7 @@ static void false_acks(struct story *story)
 }
 
 /* Hellos have slowed down to one a minute. */
-static void new_event_wakes(struct story *story)
+STORY(new_event_wakes, .stores = IN_MEMORY)
 {
     struct world *world = begin(story, (struct world_options){0});
     uint64_t begun_ms;
@@ -168,7 +168,7 @@ static void new_event_wakes(struct story *story)
 }
 
 /* At 16 and 32 kbit/s. Such a line loses nine large datagrams in a row, but their pieces too. */
-static void policed_line_is_not_narrow(struct story *story)
+STORY(policed_line_is_not_narrow, .stores = IN_MEMORY, .seeds = 5)
 {
     for (uint64_t bytes_a_ms = 2; bytes_a_ms <= 4; bytes_a_ms *= 2) {
         assert_in_range(story_police(story, bytes_a_ms, 3 * (uint64_t)STORY_MINUTE_MS),
@@ -177,36 +177,7 @@ static void policed_line_is_not_narrow(struct story *story)
     }
 }
 
-#define LINK_STORY(name, seeds)                                                                    \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_MEMORY, seeds);                                                \
-    }
-
-LINK_STORY(slow_link_is_filled, 3)
-LINK_STORY(policed_line_is_not_narrow, 5)
-LINK_STORY(first_burst_is_pushed, 3)
-LINK_STORY(heavy_loss, 3)
-LINK_STORY(rate_is_capped, 3)
-LINK_STORY(steady_writer, 10)
-LINK_STORY(large_datagrams_are_lost, STORY_SEEDS)
-LINK_STORY(false_acks, 1)
-LINK_STORY(new_event_wakes, STORY_SEEDS)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(slow_link_is_filled),
-        STORY_TEST(heavy_loss),
-        STORY_TEST(rate_is_capped),
-        STORY_TEST(steady_writer),
-        STORY_TEST(large_datagrams_are_lost),
-        DEAR_STORY_TEST(false_acks),
-        STORY_TEST(policed_line_is_not_narrow),
-        STORY_TEST(new_event_wakes),
-        STORY_TEST(first_burst_is_pushed),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

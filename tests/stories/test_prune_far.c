@@ -67,7 +67,7 @@ static void prunes_all_after(struct story *story, uint64_t seconds)
     story_end(story);
 }
 
-static void prune_learns_what_peers_have(struct story *story)
+STORY(prune_learns_what_peers_have, .seeds = 2, .is_dear = true)
 {
     for (enum layout layout = 0; layout < LAYOUTS; layout++) {
         begin(story, &access_profiles[ACCESS_LTE], layout);
@@ -75,7 +75,7 @@ static void prune_learns_what_peers_have(struct story *story)
     }
 }
 
-static void prune_waits_for_answers_on_a_slow_line(struct story *story)
+STORY(prune_waits_for_answers_on_a_slow_line, .seeds = 2, .is_dear = true)
 {
     for (enum layout layout = 0; layout <= NATS; layout++) {
         begin(story, &access_profiles[ACCESS_SATELLITE], layout);
@@ -86,7 +86,7 @@ static void prune_waits_for_answers_on_a_slow_line(struct story *story)
 }
 
 /* A shop that stops tells the others what it has. They also ask it now and then. */
-static void prune_knows_what_a_closed_shop_had(struct story *story)
+STORY(prune_knows_what_a_closed_shop_had, .seeds = 2, .is_dear = true)
 {
     for (enum layout layout = 0; layout <= NATS; layout++) {
         struct world *world = begin(story, &(struct virtual_access){.latency_ms = 40}, layout);
@@ -102,17 +102,7 @@ static void prune_knows_what_a_closed_shop_had(struct story *story)
     }
 }
 
-LONG_STORY(prune_learns_what_peers_have, 2)
-LONG_STORY(prune_waits_for_answers_on_a_slow_line, 2)
-LONG_STORY(prune_knows_what_a_closed_shop_had, 2)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(prune_learns_what_peers_have),
-        DEAR_STORY_TEST(prune_waits_for_answers_on_a_slow_line),
-        DEAR_STORY_TEST(prune_knows_what_a_closed_shop_had),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -38,7 +38,7 @@ static struct gossip_stats sum(struct world *world)
 }
 
 /* A period is what lies between two exchanges of a node: at most half a minute. */
-static void in_step_for_sixty_periods(struct story *story)
+STORY(in_step_for_sixty_periods, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, NODES);
     uint64_t changes[NODES];
@@ -77,8 +77,6 @@ static void in_step_for_sixty_periods(struct story *story)
     }
     story_end(story);
 }
-
-STORY_OF_DISKS(in_step_for_sixty_periods)
 
 /* ---- Behind a stateful firewall or a NAT. ---- */
 
@@ -143,7 +141,7 @@ static unsigned known_alive(struct world *world, unsigned node, unsigned count)
 
 /* Of a cluster that idles for hours one node is behind a firewall. Whoever has found that out keeps
  * the way open: it is alive for all, and hears of an event at once. */
-static void idle_behind_a_firewall(struct story *story)
+STORY(idle_behind_a_firewall, .seeds = 5, .is_dear = true)
 {
     struct world *world = story_begin(story, GUARDED_NODES);
     unsigned node = GUARDED_NODES - 1;
@@ -167,7 +165,7 @@ static void idle_behind_a_firewall(struct story *story)
 
 /* A node that reaches one other alone, and is reached by nobody: what others write it hears from
  * that one, at once. */
-static void one_way_out(struct story *story)
+STORY(one_way_out, .seeds = 5, .is_dear = true)
 {
     struct world *world = story_begin(story, GUARDED_NODES);
     unsigned node = GUARDED_NODES - 1;
@@ -202,7 +200,7 @@ static uint64_t sent_in_ten_minutes(struct world *world)
 
 /* A network that was down, again and again, is not taken for firewalls: the cluster idles as
  * before. */
-static void idle_after_outages(struct story *story)
+STORY(idle_after_outages, .seeds = 5, .is_dear = true)
 {
     enum { OUTAGES = 3, MANY = 20 };
     struct world_options none = {0};
@@ -233,7 +231,7 @@ static uint64_t bytes_sent(struct world *world)
 
 /* In an idle cluster of any size all know after half a minute that a node is gone; and until then
  * each sends no more than 50 bytes a second. */
-static void gone_while_idle(struct story *story)
+STORY(gone_while_idle, .seeds = 1, .is_dear = true)
 {
     const unsigned counts[] = {3, 10, 30, story_is_short() ? 30 : 100};
     struct world_options none = {.unchecked = true};
@@ -283,18 +281,11 @@ static void test_gone_under_traffic(void **state)
     assert_true(in_time > SEEDS / 2);
 }
 
-LONG_STORY(idle_behind_a_firewall, 5)
-LONG_STORY(gone_while_idle, 1)
-LONG_STORY(idle_after_outages, 5)
-LONG_STORY(one_way_out, 5)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_gone_under_traffic, NULL, NULL), STORY_TEST(in_step_for_sixty_periods),
-        DEAR_STORY_TEST(idle_behind_a_firewall),   DEAR_STORY_TEST(one_way_out),
-        DEAR_STORY_TEST(idle_after_outages),       DEAR_STORY_TEST(gone_while_idle),
+        DEAR(test_gone_under_traffic, NULL, NULL),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

@@ -8,7 +8,7 @@
 #include "tests/support/by_hand.h"
 
 /* The program has popped two deliveries. Pruning may go past events that it has not removed. */
-static void program_is_told_of_pruned_events(struct story *story)
+STORY(program_is_told_of_pruned_events, .stores = IN_MEMORY, .seed = 1)
 {
     static const struct floor_marks known = {.passed = 1, .last_gone = 5};
     static const struct {
@@ -34,10 +34,9 @@ static void program_is_told_of_pruned_events(struct story *story)
     }
     story_end(story);
 }
-GUARD(program_is_told_of_pruned_events, WORLD_MEMORY)
 
 /* A cursor names an event that this node never has. It does not cover the one of the same seq. */
-static void cursor_of_a_fork_hides_no_loss(struct story *story)
+STORY(cursor_of_a_fork_hides_no_loss, .stores = IN_MEMORY, .seed = 1)
 {
     for (uint64_t seq = 2; seq <= 4; seq++) {
         struct gossip *gossip = begin_with_values(story, 2);
@@ -60,9 +59,8 @@ static void cursor_of_a_fork_hides_no_loss(struct story *story)
         story_end(story);
     }
 }
-GUARD(cursor_of_a_fork_hides_no_loss, WORLD_MEMORY)
 
-static void reader_notices_each_kind_of_floor(struct story *story)
+STORY(reader_notices_each_kind_of_floor, .stores = IN_MEMORY, .seed = 1)
 {
     static const struct floor_marks rows[] = {
         {.passed = 1}, {.skips = 1}, {.last_gone = 1}, {.taken = 1}};
@@ -80,7 +78,6 @@ static void reader_notices_each_kind_of_floor(struct story *story)
         story_end(story);
     }
 }
-GUARD(reader_notices_each_kind_of_floor, WORLD_MEMORY)
 
 static void test_cut_covers_only_what_it_takes(void **state)
 {
@@ -102,7 +99,7 @@ static void test_cut_covers_only_what_it_takes(void **state)
         assert_int_equal(author_covers(&rows[i].author, rows[i].seq), rows[i].covers);
 }
 
-static void reader_skips_what_no_longer_counts(struct story *story)
+STORY(reader_skips_what_no_longer_counts, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -121,10 +118,9 @@ static void reader_skips_what_no_longer_counts(struct story *story)
     gossip_reader_close(reader);
     story_end(story);
 }
-GUARD(reader_skips_what_no_longer_counts, WORLD_MEMORY)
 
 /* n1 has delivered a before b, and the reader has had b at n2. */
-static void reader_shows_only_what_is_new_to_the_program(struct story *story)
+STORY(reader_shows_only_what_is_new_to_the_program, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -147,7 +143,6 @@ static void reader_shows_only_what_is_new_to_the_program(struct story *story)
     free(token);
     story_end(story);
 }
-GUARD(reader_shows_only_what_is_new_to_the_program, WORLD_MEMORY)
 
 static const char *seqs_shown(struct gossip *gossip, struct gossip_reader *reader)
 {
@@ -164,7 +159,7 @@ static const char *seqs_shown(struct gossip *gossip, struct gossip_reader *reade
 }
 
 /* A cursor covers three events of n2, of which n1 has none or one. Then n1 gets four. */
-static void reader_skips_what_is_still_to_come(struct story *story)
+STORY(reader_skips_what_is_still_to_come, .stores = IN_MEMORY, .seed = 1)
 {
     for (unsigned i = 0; i < 8; i++) {
         const bool has_one = i & 1;
@@ -213,10 +208,9 @@ static void reader_skips_what_is_still_to_come(struct story *story)
         story_end(story);
     }
 }
-GUARD(reader_skips_what_is_still_to_come, WORLD_MEMORY)
 
 /* The event that a cursor names arrives, and is pruned before the reader looks. */
-static void floor_judges_what_was_still_to_come(struct story *story)
+STORY(floor_judges_what_was_still_to_come, .stores = IN_MEMORY, .seed = 1)
 {
     for (uint8_t is_other = 0; is_other < 2; is_other++) {
         struct world *world = begin(story, 2);
@@ -244,10 +238,9 @@ static void floor_judges_what_was_still_to_come(struct story *story)
         story_end(story);
     }
 }
-GUARD(floor_judges_what_was_still_to_come, WORLD_MEMORY)
 
 /* A program that drops repeated ids must lose no event by that. */
-static void ids_differ_by_writer_and_payload(struct story *story)
+STORY(ids_differ_by_writer_and_payload, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -271,21 +264,12 @@ static void ids_differ_by_writer_and_payload(struct story *story)
     assert_string_not_equal(notes[0].id, notes[2].id);
     story_end(story);
 }
-GUARD(ids_differ_by_writer_and_payload, WORLD_MEMORY)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(program_is_told_of_pruned_events),
-        STORY_TEST(cursor_of_a_fork_hides_no_loss),
-        STORY_TEST(reader_notices_each_kind_of_floor),
         cmocka_unit_test(test_cut_covers_only_what_it_takes),
-        STORY_TEST(reader_skips_what_no_longer_counts),
-        STORY_TEST(reader_shows_only_what_is_new_to_the_program),
-        STORY_TEST(reader_skips_what_is_still_to_come),
-        STORY_TEST(floor_judges_what_was_still_to_come),
-        STORY_TEST(ids_differ_by_writer_and_payload),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

@@ -57,7 +57,7 @@ static uint64_t await_results(struct world *world, int error)
 }
 
 /* No timer stands between the event and its receipt. */
-static void one_round_trip(struct story *story)
+STORY(one_round_trip, .stores = IN_MEMORY)
 {
     struct world *world = begin(story);
 
@@ -72,7 +72,7 @@ static void one_round_trip(struct story *story)
 }
 
 /* What the result has promised is there after a power loss. */
-static void saved_there(struct story *story)
+STORY(saved_there, .stores = ON_SQLITE)
 {
     struct world *world = begin(story);
 
@@ -87,7 +87,7 @@ static void saved_there(struct story *story)
     story_end(story);
 }
 
-static void too_few(struct story *story)
+STORY(too_few, .stores = IN_MEMORY)
 {
     struct world *world = begin(story);
     struct gossip_dot dot;
@@ -112,7 +112,7 @@ static void too_few(struct story *story)
 }
 
 /* The event and the question are lost, or the receipt. */
-static void lost(struct story *story)
+STORY(lost, .stores = IN_MEMORY)
 {
     struct world *world = begin(story);
     struct story_lost losses[] = {{0, 1, 2}, {1, 0, 1}};
@@ -127,19 +127,7 @@ static void lost(struct story *story)
     story_end(story);
 }
 
-STORY_OF_MEMORY(one_round_trip)
-STORY_OF_DISKS(saved_there)
-STORY_OF_MEMORY(too_few)
-STORY_OF_MEMORY(lost)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(one_round_trip),
-        STORY_TEST(saved_there),
-        STORY_TEST(too_few),
-        STORY_TEST(lost),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

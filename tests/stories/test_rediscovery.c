@@ -94,7 +94,7 @@ static void require_health(struct world *world, unsigned node)
     text_clear(&reason);
 }
 
-static void a_name_follows_the_inviter(struct story *story)
+STORY(a_name_follows_the_inviter)
 {
     struct world *world = begin(story, 2, "");
 
@@ -110,7 +110,7 @@ static void a_name_follows_the_inviter(struct story *story)
 }
 
 /* It has moved before its first start, so the address that admitted it never answers. */
-static void another_address_answers_the_join(struct story *story)
+STORY(another_address_answers_the_join, .stores = IN_MEMORY)
 {
     struct world *world = begin(story, 2, "");
     struct gossip_join join;
@@ -127,7 +127,7 @@ static void another_address_answers_the_join(struct story *story)
     story_end(story);
 }
 
-static void ways_are_tried_only_in_need(struct story *story)
+STORY(ways_are_tried_only_in_need, .stores = IN_MEMORY, .seeds = 4)
 {
     struct world *world = begin(story, 2, "");
 
@@ -155,7 +155,7 @@ static void ways_are_tried_only_in_need(struct story *story)
 }
 
 /* To hear some member is not enough: it may be cut off from the inviter too. */
-static void a_neighbour_is_not_the_inviter(struct story *story)
+STORY(a_neighbour_is_not_the_inviter, .stores = IN_MEMORY)
 {
     struct world *world = begin(story, 3, "");
 
@@ -168,7 +168,7 @@ static void a_neighbour_is_not_the_inviter(struct story *story)
     story_end(story);
 }
 
-static void own_addresses_are_skipped(struct story *story)
+STORY(own_addresses_are_skipped, .stores = IN_MEMORY, .seeds = 4)
 {
     struct world *world = begin(story, 2, "");
 
@@ -180,7 +180,7 @@ static void own_addresses_are_skipped(struct story *story)
     story_end(story);
 }
 
-static void beacons_bring_all_together(struct story *story)
+STORY(beacons_bring_all_together, .stores = IN_MEMORY, .seeds = 4)
 {
     struct world *world = begin(story, MANY, "lan = true\n");
 
@@ -212,7 +212,7 @@ static void hand_to_all(struct world *world, struct gossip_address from, const u
 }
 
 /* A beacon was recorded, and its sender has gone. */
-static void a_replay_draws_one_hello_at_most(struct story *story)
+STORY(a_replay_draws_one_hello_at_most, .stores = IN_MEMORY, .seeds = 4)
 {
     struct world *world = begin(story, MANY, "lan = true\n");
     const struct gossip_identity *sender = world_identity(world, OFFICE);
@@ -255,29 +255,7 @@ static void a_replay_draws_one_hello_at_most(struct story *story)
     story_end(story);
 }
 
-#define FEW_SEEDS(name)                                                                            \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_MEMORY, 4);                                                    \
-    }
-
-STORY(a_name_follows_the_inviter)
-STORY_OF_MEMORY(another_address_answers_the_join)
-FEW_SEEDS(ways_are_tried_only_in_need)
-STORY_OF_MEMORY(a_neighbour_is_not_the_inviter)
-FEW_SEEDS(own_addresses_are_skipped)
-FEW_SEEDS(beacons_bring_all_together)
-FEW_SEEDS(a_replay_draws_one_hello_at_most)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(a_name_follows_the_inviter),       STORY_TEST(another_address_answers_the_join),
-        STORY_TEST(ways_are_tried_only_in_need),      STORY_TEST(a_neighbour_is_not_the_inviter),
-        STORY_TEST(own_addresses_are_skipped),        STORY_TEST(beacons_bring_all_together),
-        STORY_TEST(a_replay_draws_one_hello_at_most),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -9,7 +9,7 @@
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
 
-static void lost_notices_are_counted(struct story *story)
+STORY(lost_notices_are_counted, .stores = IN_MEMORY, .seed = 1)
 {
     enum { PUSHED = 20000 };
     const struct gossip_notice taken_back = {.kind = GOSSIP_NOTICE_TAKEN_BACK};
@@ -32,10 +32,9 @@ static void lost_notices_are_counted(struct story *story)
     }
     story_end(story);
 }
-GUARD(lost_notices_are_counted, WORLD_MEMORY)
 
 /* Else a restore to the time before a large batch would go unnoticed. */
-static void side_file_is_never_behind_the_store(struct story *story)
+STORY(side_file_is_never_behind_the_store, .stores = ON_SQLITE, .seed = 1)
 {
     struct gossip *gossip = begin_with_values(story, 1);
     struct gossip_store *store = gossip->options.store;
@@ -52,10 +51,9 @@ static void side_file_is_never_behind_the_store(struct story *story)
     assert_int_equal(side.mark, GOSSIP_LEASE + 2);
     story_end(story);
 }
-GUARD(side_file_is_never_behind_the_store, WORLD_SQLITE)
 
 /* A full disk or a floor must not make a node forget what it knows of its own run. */
-static void node_that_is_made_again_remembers(struct story *story)
+STORY(node_that_is_made_again_remembers, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *gossip = begin_with_values(story, 2);
 
@@ -75,15 +73,8 @@ static void node_that_is_made_again_remembers(struct story *story)
     }
     story_end(story);
 }
-GUARD(node_that_is_made_again_remembers, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(lost_notices_are_counted),
-        STORY_TEST(side_file_is_never_behind_the_store),
-        STORY_TEST(node_that_is_made_again_remembers),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -7,7 +7,7 @@
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"
 
-static void export_holds_pruning_for_a_minute(struct story *story)
+STORY(export_holds_pruning_for_a_minute, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *gossip = begin_with_values(story, 1);
     struct gossip_export *archive;
@@ -31,9 +31,8 @@ static void export_holds_pruning_for_a_minute(struct story *story)
     assert_int_equal(prune_with(gossip, keep_none), 1);
     story_end(story);
 }
-GUARD(export_holds_pruning_for_a_minute, WORLD_MEMORY)
 
-static void unsaved_record_holds_pruning(struct story *story)
+STORY(unsaved_record_holds_pruning, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *gossip = begin_with_values(story, 1);
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
@@ -47,10 +46,9 @@ static void unsaved_record_holds_pruning(struct story *story)
     assert_int_equal(prune_with(gossip, keep_none), 1);
     story_end(story);
 }
-GUARD(unsaved_record_holds_pruning, WORLD_MEMORY)
 
 /* The writer's clock is a day behind. */
-static void age_counts_from_arrival(struct story *story)
+STORY(age_counts_from_arrival, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip_retention hour = keep_none;
@@ -78,9 +76,8 @@ static void age_counts_from_arrival(struct story *story)
     assert_int_equal(prune_with(gossip, hour), 1);
     story_end(story);
 }
-GUARD(age_counts_from_arrival, WORLD_MEMORY)
 
-static void slowest_reader_holds_pruning(struct story *story)
+STORY(slowest_reader_holds_pruning, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *gossip = begin_with_values(story, 4);
     struct gossip_retention own = keep_none;
@@ -102,16 +99,8 @@ static void slowest_reader_holds_pruning(struct story *story)
         gossip_reader_close(readers[i]);
     story_end(story);
 }
-GUARD(slowest_reader_holds_pruning, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(export_holds_pruning_for_a_minute),
-        STORY_TEST(unsaved_record_holds_pruning),
-        STORY_TEST(age_counts_from_arrival),
-        STORY_TEST(slowest_reader_holds_pruning),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

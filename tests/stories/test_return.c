@@ -57,7 +57,7 @@ static void gets_ready_with_all(struct world *world, unsigned node)
     assert_int_equal(story_have(world, node, 0), BULK);
 }
 
-static void restarted_node_catches_up_first(struct story *story)
+STORY(restarted_node_catches_up_first, .seeds = 2)
 {
     struct world *world = begin_thin(story, 2);
 
@@ -88,7 +88,7 @@ static bool lose_event(void *context, unsigned from, unsigned to,
            kind == DATAGRAM_BOX && (++*count % 7 == 0 || datagram->size > 400);
 }
 
-static void lossy_peer_is_waited_for(struct story *story)
+STORY(lossy_peer_is_waited_for, .seeds = 3)
 {
     static const uint8_t payload[900];
     struct world *world = story_begin(story, 3);
@@ -107,10 +107,9 @@ static void lossy_peer_is_waited_for(struct story *story)
     world_set_tap(world, NULL, NULL);
     story_end(story);
 }
-LONG_STORY(lossy_peer_is_waited_for, 3)
 
 /* n1 first meets only n3, which is new and has a part. So it still waits when n2 answers. */
-static void unfilled_peer_settles_nothing(struct story *story)
+STORY(unfilled_peer_settles_nothing, .seeds = 3)
 {
     static const uint8_t payload[1500];
     struct world *world = begin_thin(story, 2);
@@ -139,9 +138,8 @@ static void unfilled_peer_settles_nothing(struct story *story)
     assert_false(is_ready(world, 0));
     story_end(story);
 }
-LONG_STORY(unfilled_peer_settles_nothing, 3)
 
-static void complete_node_is_ready_alone(struct story *story)
+STORY(complete_node_is_ready_alone, .seeds = 2)
 {
     struct world *world = begin_thin(story, 2);
 
@@ -160,7 +158,7 @@ static void complete_node_is_ready_alone(struct story *story)
     story_end(story);
 }
 
-static void a_part_is_not_the_whole(struct story *story)
+STORY(a_part_is_not_the_whole, .seeds = 4)
 {
     struct world *world = begin_thin(story, 1);
 
@@ -186,7 +184,7 @@ static void a_part_is_not_the_whole(struct story *story)
 }
 
 /* Each is told of both others, and one never runs. */
-static void new_cluster_starts_in_any_order(struct story *story)
+STORY(new_cluster_starts_in_any_order, .seeds = 3)
 {
     struct world *world =
         story_begin_with(story, 3, &(struct world_options){.stopped = true, .unconnected = true});
@@ -204,7 +202,7 @@ static void new_cluster_starts_in_any_order(struct story *story)
 }
 
 /* It has caught up with all that it knows, but is not ready yet when another member answers. */
-static void late_answer_counts_while_asking(struct story *story)
+STORY(late_answer_counts_while_asking, .stores = ON_SQLITE)
 {
     struct world *world = story_begin_with(
         story, 3, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
@@ -239,7 +237,7 @@ static const char *changes_of(struct gossip_view *view)
     return letters;
 }
 
-static void view_says_when_it_is_complete(struct story *story)
+STORY(view_says_when_it_is_complete, .seeds = 2)
 {
     struct world *world = story_begin(story, 1);
     bool is_empty = story->seed % 2 == 0;
@@ -269,7 +267,7 @@ static void put(struct world *world, unsigned node, const char *text, uint64_t t
     world_run(world, 1000);
 }
 
-static void view_skips_renewals(struct story *story)
+STORY(view_skips_renewals, .seeds = 1)
 {
     static const struct {
         const char *text;
@@ -315,7 +313,7 @@ static unsigned count_deletes(struct world *world, unsigned node)
     return count;
 }
 
-static void renewed_value_is_not_reported_as_deleted(struct story *story)
+STORY(renewed_value_is_not_reported_as_deleted, .seeds = 2)
 {
     struct world *world = story_begin(story, 2);
     struct gossip_values *values;
@@ -350,7 +348,7 @@ static uint64_t saves_in(struct world *world, uint64_t ms)
     return after.table_saves - before.table_saves;
 }
 
-static void long_ttl_lets_the_disk_rest(struct story *story)
+STORY(long_ttl_lets_the_disk_rest, .seeds = 1, .is_dear = true)
 {
     struct world *world = story_begin(story, 1);
 
@@ -393,7 +391,7 @@ static bool is_member(struct world *world, unsigned node)
            GOSSIP_STANDING_MEMBER;
 }
 
-static void server_that_was_away_keeps_its_fleet(struct story *story)
+STORY(server_that_was_away_keeps_its_fleet, .seeds = 6)
 {
     struct world *world = begin_fleet(story, 0);
 
@@ -408,7 +406,7 @@ static void server_that_was_away_keeps_its_fleet(struct story *story)
     story_end(story);
 }
 
-static void expired_member_may_return(struct story *story)
+STORY(expired_member_may_return, .seeds = 2)
 {
     struct world *world = begin_fleet(story, GOSSIP_MAY_RETURN);
 
@@ -427,7 +425,7 @@ static void expired_member_may_return(struct story *story)
     story_end(story);
 }
 
-static void guest_of_an_idle_node_gets_its_whole_time(struct story *story)
+STORY(guest_of_an_idle_node_gets_its_whole_time, .seeds = 2)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.stopped = true});
     const struct gossip_node *node;
@@ -444,7 +442,7 @@ static void guest_of_an_idle_node_gets_its_whole_time(struct story *story)
 }
 
 /* Four new nodes have a part when their source dies. None of them hears all others. */
-static void line_gets_ready_without_its_source(struct story *story)
+STORY(line_gets_ready_without_its_source, .seeds = 4)
 {
     struct world *world = story_begin_with(
         story, 5, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
@@ -474,7 +472,7 @@ static void line_gets_ready_without_its_source(struct story *story)
 }
 
 /* n2 gets a new key before it has met the node that it is to join. */
-static void own_former_key_is_no_member(struct story *story)
+STORY(own_former_key_is_no_member, .stores = ON_SQLITE)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.stopped = true});
     struct text reason = {0};
@@ -495,7 +493,7 @@ static void own_former_key_is_no_member(struct story *story)
 }
 
 /* n1 forgets events, and then meets n3. n2 never heard of n3, and has pruned them. */
-static void neighbour_follows_a_restored_writer(struct story *story)
+STORY(neighbour_follows_a_restored_writer, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     struct gossip_pruned pruned;
@@ -520,7 +518,7 @@ static void neighbour_follows_a_restored_writer(struct story *story)
 }
 
 /* Each joins the one before, and n2 cannot reach the cluster yet. The four are no new cluster. */
-static void new_site_waits_for_its_link(struct story *story)
+STORY(new_site_waits_for_its_link, .seeds = 2)
 {
     struct world *world = story_begin_with(
         story, 5, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
@@ -541,7 +539,7 @@ static void new_site_waits_for_its_link(struct story *story)
 }
 
 /* The joins form a circle; or n1 is one of two listed servers, and the other is not there yet. */
-static void new_cluster_does_not_wait_for_itself(struct story *story)
+STORY(new_cluster_does_not_wait_for_itself, .seeds = 4)
 {
     struct world *world =
         story_begin_with(story, 4, &(struct world_options){.stopped = true, .unconnected = true});
@@ -559,47 +557,7 @@ static void new_cluster_does_not_wait_for_itself(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(restarted_node_catches_up_first, 2)
-LONG_STORY(complete_node_is_ready_alone, 2)
-LONG_STORY(a_part_is_not_the_whole, 4)
-LONG_STORY(new_cluster_starts_in_any_order, 3)
-STORY_OF_DISKS(late_answer_counts_while_asking)
-LONG_STORY(view_says_when_it_is_complete, 2)
-LONG_STORY(view_skips_renewals, 1)
-LONG_STORY(renewed_value_is_not_reported_as_deleted, 2)
-LONG_STORY(long_ttl_lets_the_disk_rest, 1)
-LONG_STORY(server_that_was_away_keeps_its_fleet, 6)
-LONG_STORY(expired_member_may_return, 2)
-LONG_STORY(guest_of_an_idle_node_gets_its_whole_time, 2)
-LONG_STORY(line_gets_ready_without_its_source, 4)
-STORY_OF_DISKS(own_former_key_is_no_member)
-STORY_OF_DISKS(neighbour_follows_a_restored_writer)
-LONG_STORY(new_site_waits_for_its_link, 2)
-LONG_STORY(new_cluster_does_not_wait_for_itself, 4)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(restarted_node_catches_up_first),
-        STORY_TEST(lossy_peer_is_waited_for),
-        STORY_TEST(unfilled_peer_settles_nothing),
-        STORY_TEST(complete_node_is_ready_alone),
-        STORY_TEST(a_part_is_not_the_whole),
-        STORY_TEST(new_cluster_starts_in_any_order),
-        STORY_TEST(late_answer_counts_while_asking),
-        STORY_TEST(view_says_when_it_is_complete),
-        STORY_TEST(view_skips_renewals),
-        STORY_TEST(renewed_value_is_not_reported_as_deleted),
-        DEAR_STORY_TEST(long_ttl_lets_the_disk_rest),
-        STORY_TEST(server_that_was_away_keeps_its_fleet),
-        STORY_TEST(expired_member_may_return),
-        STORY_TEST(guest_of_an_idle_node_gets_its_whole_time),
-        STORY_TEST(line_gets_ready_without_its_source),
-        STORY_TEST(own_former_key_is_no_member),
-        STORY_TEST(neighbour_follows_a_restored_writer),
-        STORY_TEST(new_site_waits_for_its_link),
-        STORY_TEST(new_cluster_does_not_wait_for_itself),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -170,7 +170,7 @@ static void meet_apart(struct world *world)
 /* ---- Records first. ---- */
 
 /* With many records, the eviction takes many round trips longer than the events and the secret. */
-static void lagging_member_leaks_nothing_new(struct story *story)
+STORY(lagging_member_leaks_nothing_new, .seeds = 6)
 {
     struct world *world = begin(story, 4);
     struct signer signer = cluster_signer(world->cluster);
@@ -211,7 +211,7 @@ static void lagging_member_leaks_nothing_new(struct story *story)
 }
 
 /* The records never become the same, and events pass all the same. */
-static void record_that_cannot_be_taken(struct story *story)
+STORY(record_that_cannot_be_taken, .seeds = 2)
 {
     struct world *world = begin(story, 3);
     struct gossip_node *node = world_gossip(world, OPERATOR)->node;
@@ -232,7 +232,7 @@ static void record_that_cannot_be_taken(struct story *story)
 
 /* ---- Alarms. ---- */
 
-static void thief_raises_alarm(struct story *story)
+STORY(thief_raises_alarm, .seeds = 2)
 {
     struct world *world = begin(story, 5);
     struct signer thief = identity_signer(world_identity(world, LOST));
@@ -276,7 +276,7 @@ static void operator_takes(struct world *world, const uint8_t *bytes, size_t siz
 
 /* A removal that names its own signer must not pass for the signer's end, which is fresh. Nor does
  * a restart with such a record make the older end fresh. */
-static void fresh_record_hides_no_older_one(struct story *story)
+STORY(fresh_record_hides_no_older_one, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct signer thief = identity_signer(world_identity(world, LOST));
@@ -299,7 +299,7 @@ static void fresh_record_hides_no_older_one(struct story *story)
     end(story);
 }
 
-static void new_member_has_confirmed_nothing(struct story *story)
+STORY(new_member_has_confirmed_nothing, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     const uint8_t seed[GOSSIP_SEED_SIZE] = {9};
@@ -318,7 +318,7 @@ static void new_member_has_confirmed_nothing(struct story *story)
     end(story);
 }
 
-static void two_renewals_raise_alarm(struct story *story)
+STORY(two_renewals_raise_alarm, .seeds = 2)
 {
     struct world *world = begin(story, 4);
 
@@ -340,7 +340,7 @@ static void two_renewals_raise_alarm(struct story *story)
 
 /* ---- Leaving. ---- */
 
-static void left_node_reads_nothing_new(struct story *story)
+STORY(left_node_reads_nothing_new, .stores = ON_SQLITE)
 {
     struct world *world = begin(story, 3);
     struct gossip *gossip;
@@ -369,7 +369,7 @@ static void left_node_reads_nothing_new(struct story *story)
 }
 
 /* In odd seeds the members still have the leaving, and have pruned only its cause. */
-static void restored_node_is_told_that_it_has_left(struct story *story)
+STORY(restored_node_is_told_that_it_has_left, .stores = ON_SQLITE)
 {
     const struct gossip_retention keep = {.size = sizeof(keep), .keep_events = story->seed % 2};
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
@@ -399,7 +399,7 @@ static void restored_node_is_told_that_it_has_left(struct story *story)
 
 /* ---- The right to remove. ---- */
 
-static void small_right(struct story *story)
+STORY(small_right, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin(story, 3);
     const uint8_t seed[GOSSIP_SEED_SIZE] = {7};
@@ -437,7 +437,7 @@ static void small_right(struct story *story)
     end(story);
 }
 
-static void no_key_lifts_its_own_expiry(struct story *story)
+STORY(no_key_lifts_its_own_expiry, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     const uint8_t seed[GOSSIP_SEED_SIZE] = {8};
@@ -464,7 +464,7 @@ static void no_key_lifts_its_own_expiry(struct story *story)
 /* ---- Floors. ---- */
 
 /* They fill many pages, so the taker finds only late that it may take the floor. */
-static void floor_with_made_up_authors(struct story *story)
+STORY(floor_with_made_up_authors, .seeds = 2)
 {
     enum { MADE_UP = 3000 };
     struct world *world = begin(story, 2);
@@ -528,7 +528,7 @@ static void thief_tries(struct world *world, unsigned victim)
     world_publish(world, LOST, "stolen", 6);
 }
 
-static void thief_after_the_wait(struct story *story)
+STORY(thief_after_the_wait, .stores = ON_SQLITE)
 {
     unsigned nodes = 5 + (unsigned)(story->seed % 4);
     struct world *world = begin(story, nodes);
@@ -592,38 +592,10 @@ static void thief_after_the_wait(struct story *story)
     end(story);
 }
 
-LONG_STORY(lagging_member_leaks_nothing_new, 6)
-LONG_STORY(record_that_cannot_be_taken, 2)
-LONG_STORY(thief_raises_alarm, 2)
-LONG_STORY(fresh_record_hides_no_older_one, 1)
-LONG_STORY(new_member_has_confirmed_nothing, 1)
-LONG_STORY(no_key_lifts_its_own_expiry, 1)
-LONG_STORY(two_renewals_raise_alarm, 2)
-STORY_OF_DISKS(left_node_reads_nothing_new)
-STORY_OF_DISKS(restored_node_is_told_that_it_has_left)
-LONG_STORY(small_right, 1)
-LONG_STORY(floor_with_made_up_authors, 2)
-STORY_OF_DISKS(thief_after_the_wait)
-
 /* test_revocations [--counts FROM TO | --log SEED] */
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(lagging_member_leaks_nothing_new),
-        STORY_TEST(record_that_cannot_be_taken),
-        STORY_TEST(thief_raises_alarm),
-        STORY_TEST(fresh_record_hides_no_older_one),
-        STORY_TEST(new_member_has_confirmed_nothing),
-        STORY_TEST(no_key_lifts_its_own_expiry),
-        STORY_TEST(two_renewals_raise_alarm),
-        STORY_TEST(left_node_reads_nothing_new),
-        STORY_TEST(restored_node_is_told_that_it_has_left),
-        DEAR_STORY_TEST(small_right),
-        STORY_TEST(floor_with_made_up_authors),
-        STORY_TEST(thief_after_the_wait),
-    };
-
     if (argc > 2)
         return story_soak(thief_after_the_wait, argv[2], argv[argc - 1]);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

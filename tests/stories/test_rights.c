@@ -25,7 +25,7 @@ static enum gossip_standing standing_of(struct world *world, unsigned node)
     return gossip_standing(world_gossip(world, OFFICE), key_of(world, node));
 }
 
-static void removed_key_opens_no_door(struct story *story)
+STORY(removed_key_opens_no_door, .seeds = 2)
 {
     struct world *world =
         story_begin_with(story, 1, &(struct world_options){.unchecked = true, .nodes_max = 4});
@@ -56,7 +56,7 @@ static void removed_key_opens_no_door(struct story *story)
     story_end(story);
 }
 
-static void guest_may_return_like_its_issuer(struct story *story)
+STORY(guest_may_return_like_its_issuer, .seeds = 1)
 {
     const unsigned expiry = GOSSIP_EXPIRE_AFTER(3600) | GOSSIP_MAY_RETURN;
     struct world *world =
@@ -105,7 +105,7 @@ static void open_epoch(struct world *world)
 }
 
 /* The last good event has no seal. A node that gets it only after the cut must still prune it. */
-static void writes_are_taken_back_in_all_epochs(struct story *story)
+STORY(writes_are_taken_back_in_all_epochs, .stores = ON_SQLITE)
 {
     struct world *world = story_begin_with(story, 3, &(struct world_options){.unchecked = true});
     struct gossip_publication puts[] = {story_put_of("good", NULL), story_put_of("bad", NULL)};
@@ -146,7 +146,7 @@ static void writes_are_taken_back_in_all_epochs(struct story *story)
 }
 
 /* A laptop was idle for long, so only the thief's events are above the floor. */
-static void last_good_event_is_at_the_floor(struct story *story)
+STORY(last_good_event_is_at_the_floor, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.unchecked = true});
 
@@ -161,19 +161,7 @@ static void last_good_event_is_at_the_floor(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(removed_key_opens_no_door, 2)
-LONG_STORY(guest_may_return_like_its_issuer, 1)
-STORY_OF_DISKS(writes_are_taken_back_in_all_epochs)
-LONG_STORY(last_good_event_is_at_the_floor, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(removed_key_opens_no_door),
-        STORY_TEST(guest_may_return_like_its_issuer),
-        STORY_TEST(writes_are_taken_back_in_all_epochs),
-        STORY_TEST(last_good_event_is_at_the_floor),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

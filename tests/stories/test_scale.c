@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 /* Sixty authors differ at once; a list shows about thirty. Slices rotate until all is known. */
-static void more_authors_than_a_list_shows(struct story *story)
+STORY(more_authors_than_a_list_shows, .seeds = 1, .is_dear = true)
 {
     const unsigned nodes = story_is_short() ? 40 : 60;
     struct world_options none = {0};
@@ -29,7 +29,7 @@ static void more_authors_than_a_list_shows(struct story *story)
 }
 
 /* A joiner fetches everything there is, in windows, in causal order. */
-static void late_joiner(struct story *story)
+STORY(late_joiner, .seeds = 1, .is_dear = true)
 {
     const unsigned events = story_is_short() ? 2000 : 6000;
     static const struct virtual_link link = {.latency_ms = 1, .jitter_ms = 19, .loss_ppm = 50000};
@@ -53,7 +53,7 @@ static void late_joiner(struct story *story)
 
 /* Bodies of fifty datagrams each pass a network that loses a tenth: only what is lost is sent
  * again. */
-static void large_bodies_over_a_bad_network(struct story *story)
+STORY(large_bodies_over_a_bad_network, .seeds = 1)
 {
     enum { BODIES = 40, SIZE = 60000 };
     static const struct virtual_link link = {.latency_ms = 1, .jitter_ms = 59, .loss_ppm = 100000};
@@ -70,7 +70,7 @@ static void large_bodies_over_a_bad_network(struct story *story)
 }
 
 /* An answer that takes ten seconds still is one. */
-static void slow_network(struct story *story)
+STORY(slow_network, .seeds = 5)
 {
     static const struct virtual_link link = {.latency_ms = 500, .jitter_ms = 9500};
     struct world_options none = {0};
@@ -84,7 +84,7 @@ static void slow_network(struct story *story)
 }
 
 /* Nodes meet, and go on, over a path on which every answer takes ten seconds. */
-static void long_path(struct story *story)
+STORY(long_path, .seeds = 5)
 {
     static const struct virtual_link link = {.latency_ms = 5000, .jitter_ms = 200};
     struct world_options none = {0};
@@ -98,7 +98,7 @@ static void long_path(struct story *story)
 }
 
 /* Only the first node reaches everybody, from the start: what others say goes through it. */
-static void hub_from_the_start(struct story *story)
+STORY(hub_from_the_start, .seeds = 5)
 {
     enum { NODES = 6 };
     struct world_options none = {0};
@@ -116,7 +116,7 @@ static void hub_from_the_start(struct story *story)
 
 /* Many meet at once. Each says hello to each, and that is a square; when everybody was told of each
  * who came, it was a cube: 31 datagrams for each pair here, and more for more nodes. */
-static void all_meet_at_once(struct story *story)
+STORY(all_meet_at_once, .seeds = 1, .is_dear = true)
 {
     const unsigned nodes = story_is_short() ? 40 : 80;
     struct world_options none = {0};
@@ -133,7 +133,7 @@ static void all_meet_at_once(struct story *story)
 /* A late node catches up with 8 MB, by a receive buffer as small as Linux has it by default, and
  * where a datagram is lost now and then: neither costs more than a few times what the path takes.
  */
-static void catching_up(struct story *story)
+STORY(catching_up, .seeds = 1, .is_dear = true)
 {
     enum { SIZE = 1000 };
     const unsigned events = story_is_short() ? 1000 : 8000;
@@ -192,7 +192,7 @@ static int read_counted(struct gossip_store *store, uint32_t author, uint64_t fi
 }
 
 /* What a node reads to answer grows with what it sends, and not with how many authors wait. */
-static void serving_many_authors(struct story *story)
+STORY(serving_many_authors, .seeds = 1, .is_dear = true)
 {
     enum { AUTHORS = 16, LATE = AUTHORS };
     const unsigned each = story_is_short() ? 300 : 1000;
@@ -223,29 +223,7 @@ static void serving_many_authors(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(more_authors_than_a_list_shows, 1)
-LONG_STORY(late_joiner, 1)
-LONG_STORY(large_bodies_over_a_bad_network, 1)
-LONG_STORY(slow_network, 5)
-LONG_STORY(long_path, 5)
-LONG_STORY(hub_from_the_start, 5)
-LONG_STORY(all_meet_at_once, 1)
-LONG_STORY(catching_up, 1)
-LONG_STORY(serving_many_authors, 1)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(more_authors_than_a_list_shows),
-        DEAR_STORY_TEST(late_joiner),
-        STORY_TEST(large_bodies_over_a_bad_network),
-        STORY_TEST(slow_network),
-        STORY_TEST(long_path),
-        STORY_TEST(hub_from_the_start),
-        DEAR_STORY_TEST(all_meet_at_once),
-        DEAR_STORY_TEST(catching_up),
-        DEAR_STORY_TEST(serving_many_authors),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

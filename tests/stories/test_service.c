@@ -71,7 +71,7 @@ static bool check_durable(void *context, unsigned from, unsigned to,
     return false;
 }
 
-static void nothing_is_sent_before_it_is_committed(struct story *story)
+STORY(nothing_is_sent_before_it_is_committed, .seeds = 5)
 {
     static const struct virtual_link link = {
         .jitter_ms = 50, .loss_ppm = 200000, .duplicate_ppm = 200000};
@@ -92,7 +92,7 @@ static void nothing_is_sent_before_it_is_committed(struct story *story)
 }
 
 /* A result comes only after the save that made it true, and one save serves many. */
-static void results_after_the_commit(struct story *story)
+STORY(results_after_the_commit)
 {
     struct world *world = story_begin(story, 2);
     struct gossip *gossip = world_gossip(world, 0);
@@ -138,7 +138,7 @@ static void show(void *context, unsigned node, const struct gossip_event *event)
         assert_memory_equal(event->data, payload, event->size);
 }
 
-static void payload_limits(struct story *story)
+STORY(payload_limits, .seeds = 2)
 {
     struct world *world = story_begin(story, 2);
     struct shown shown = {0};
@@ -176,7 +176,7 @@ static void note_freed(void *context, uint64_t time_ms, const char *line)
 
 /* The disk is full: publications are refused, nothing of them is seen, reading and answering go on,
  * what others say is not taken in. Then there is room again. */
-static void full_disk(struct story *story)
+STORY(full_disk)
 {
     struct world *world = story_begin(story, 2);
     struct gossip *gossip = world_gossip(world, 0);
@@ -243,7 +243,7 @@ static void full_disk(struct story *story)
 
 /* A write fails in any other way: the outcome is unknown. Nothing is sent, nothing is answered, and
  * the node has stopped for good; what the store holds is believed at the next start. */
-static void failed_commit_is_an_unknown_commit(struct story *story)
+STORY(failed_commit_is_an_unknown_commit)
 {
     struct world *world = story_begin(story, 2);
     struct gossip *gossip = world_gossip(world, 0);
@@ -273,7 +273,7 @@ static void failed_commit_is_an_unknown_commit(struct story *story)
 }
 
 /* No memory once: the batch is dropped and made again. Three times in a row: it is over. */
-static void no_memory(struct story *story)
+STORY(no_memory)
 {
     struct world *world = story_begin(story, 2);
     struct gossip *gossip = world_gossip(world, 0);
@@ -303,8 +303,9 @@ static void no_memory(struct story *story)
     story_end(story);
 }
 
-/* Another node's store is refused, and stays as it is. */
-static void store_of_another(struct story *story)
+/* Another node's store is refused, and stays as it is. Over memory a store is open while its node
+ * is down. */
+STORY(store_of_another, .stores = IN_MEMORY)
 {
     struct world_options real = {.crypto = WORLD_SODIUM};
     struct world *world = story_begin_with(story, 2, &real);
@@ -328,7 +329,7 @@ static void store_of_another(struct story *story)
 }
 
 /* The event queue is the store: it goes on where the application says, also after a restart. */
-static void event_cursor(struct story *story)
+STORY(event_cursor, .stores = IN_MEMORY)
 {
     struct world_options real = {.crypto = WORLD_SODIUM};
     struct world *world = story_begin_with(story, 2, &real);
@@ -517,30 +518,12 @@ static void test_runs_with_nothing_to_do(void **state)
     gossip_cluster_destroy(cluster);
 }
 
-LONG_STORY(nothing_is_sent_before_it_is_committed, 5)
-STORY(results_after_the_commit)
-LONG_STORY(payload_limits, 2)
-STORY(full_disk)
-STORY(failed_commit_is_an_unknown_commit)
-STORY(no_memory)
-/* Over memory a store is open while its node is down. */
-STORY_OF_MEMORY(store_of_another)
-STORY_OF_MEMORY(event_cursor)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(nothing_is_sent_before_it_is_committed),
-        STORY_TEST(results_after_the_commit),
-        STORY_TEST(payload_limits),
-        STORY_TEST(full_disk),
-        STORY_TEST(failed_commit_is_an_unknown_commit),
-        STORY_TEST(no_memory),
-        STORY_TEST(store_of_another),
-        STORY_TEST(event_cursor),
         cmocka_unit_test(test_stamps_ahead),
         cmocka_unit_test(test_runs_with_nothing_to_do),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

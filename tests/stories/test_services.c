@@ -268,7 +268,7 @@ static void restart(struct world *world, unsigned node)
 
 /* ---- Views and readers. ---- */
 
-static void view_has_a_write_from_its_current_on(struct story *story)
+STORY(view_has_a_write_from_its_current_on, .seeds = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip_dot dot;
@@ -290,7 +290,7 @@ static void view_has_a_write_from_its_current_on(struct story *story)
     end(story);
 }
 
-static void view_follows_an_eviction(struct story *story)
+STORY(view_follows_an_eviction, .seeds = 2)
 {
     struct world *world = begin(story, 3);
 
@@ -312,7 +312,7 @@ static void view_follows_an_eviction(struct story *story)
     end(story);
 }
 
-static void pruning_waits_for_them(struct story *story)
+STORY(pruning_waits_for_them, .seeds = 2)
 {
     struct world *world = begin(story, 2);
 
@@ -333,7 +333,7 @@ static void pruning_waits_for_them(struct story *story)
 }
 
 /* Node 0 has read kept values ahead when more join them. Node 1 has deferred events that go. */
-static void listing_outlasts_pruning(struct story *story)
+STORY(listing_outlasts_pruning, .seeds = 1)
 {
     struct world *world = begin(story, 2);
 
@@ -360,7 +360,7 @@ static void listing_outlasts_pruning(struct story *story)
     end(story);
 }
 
-static void loss_stays_until_accepted(struct story *story)
+STORY(loss_stays_until_accepted, .seeds = 2)
 {
     struct world *world = begin(story, 2);
     struct gossip_event event;
@@ -401,7 +401,7 @@ static void loss_stays_until_accepted(struct story *story)
 }
 
 /* The reader has had the events that the restored node gets only as a floor. */
-static void restore_is_no_loss(struct story *story)
+STORY(restore_is_no_loss, .stores = ON_SQLITE)
 {
     struct world *world = begin(story, 3);
 
@@ -422,7 +422,7 @@ static void restore_is_no_loss(struct story *story)
 }
 
 /* An eviction cuts n3 below the floor of n2, where the cursor of the reader ends. */
-static void cut_below_the_floor_is_no_loss(struct story *story)
+STORY(cut_below_the_floor_is_no_loss, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct gossip_event event;
@@ -444,7 +444,7 @@ static void cut_below_the_floor_is_no_loss(struct story *story)
 }
 
 /* One put is copied after the fork, and the other is asked for twice. */
-static void ids_survive_a_restore(struct story *story)
+STORY(ids_survive_a_restore, .stores = ON_SQLITE)
 {
     struct world *world = begin(story, 3);
     unsigned events = 0;
@@ -475,7 +475,7 @@ static void ids_survive_a_restore(struct story *story)
     end(story);
 }
 
-static void write_after_failing_over(struct story *story)
+STORY(write_after_failing_over, .seeds = 2)
 {
     struct world *world = begin(story, 2);
     struct gossip_publication write;
@@ -510,7 +510,7 @@ static uint64_t published(struct world *world, unsigned nodes)
     return count;
 }
 
-static void one_delete_for_one_value(struct story *story)
+STORY(one_delete_for_one_value, .seeds = 4)
 {
     struct world *world = begin(story, 4);
 
@@ -533,7 +533,7 @@ static void one_delete_for_one_value(struct story *story)
     end(story);
 }
 
-static void other_values_stay(struct story *story)
+STORY(other_values_stay, .seeds = 2)
 {
     struct world *world = begin(story, 3);
 
@@ -556,7 +556,7 @@ static void other_values_stay(struct story *story)
     end(story);
 }
 
-static void running_time_outlives_restarts(struct story *story)
+STORY(running_time_outlives_restarts, .seeds = 1)
 {
     struct world *world = begin(story, 1);
     unsigned starts = 0;
@@ -573,7 +573,7 @@ static void running_time_outlives_restarts(struct story *story)
     end(story);
 }
 
-static void full_disk_only_delays(struct story *story)
+STORY(full_disk_only_delays, .seeds = 1)
 {
     struct world *world = begin(story, 1);
 
@@ -588,7 +588,7 @@ static void full_disk_only_delays(struct story *story)
     end(story);
 }
 
-static void value_of_a_floor_expires(struct story *story)
+STORY(value_of_a_floor_expires, .seeds = 2)
 {
     struct world *world = begin(story, 2);
 
@@ -605,39 +605,7 @@ static void value_of_a_floor_expires(struct story *story)
     end(story);
 }
 
-LONG_STORY(view_has_a_write_from_its_current_on, 1)
-LONG_STORY(view_follows_an_eviction, 2)
-LONG_STORY(pruning_waits_for_them, 2)
-LONG_STORY(listing_outlasts_pruning, 1)
-LONG_STORY(loss_stays_until_accepted, 2)
-STORY_OF_DISKS(restore_is_no_loss)
-LONG_STORY(cut_below_the_floor_is_no_loss, 1)
-STORY_OF_DISKS(ids_survive_a_restore)
-LONG_STORY(write_after_failing_over, 2)
-LONG_STORY(one_delete_for_one_value, 4)
-LONG_STORY(other_values_stay, 2)
-LONG_STORY(running_time_outlives_restarts, 1)
-LONG_STORY(full_disk_only_delays, 1)
-LONG_STORY(value_of_a_floor_expires, 2)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(view_has_a_write_from_its_current_on),
-        STORY_TEST(view_follows_an_eviction),
-        STORY_TEST(pruning_waits_for_them),
-        STORY_TEST(loss_stays_until_accepted),
-        STORY_TEST(restore_is_no_loss),
-        STORY_TEST(cut_below_the_floor_is_no_loss),
-        STORY_TEST(ids_survive_a_restore),
-        STORY_TEST(write_after_failing_over),
-        STORY_TEST(one_delete_for_one_value),
-        STORY_TEST(other_values_stay),
-        STORY_TEST(running_time_outlives_restarts),
-        STORY_TEST(full_disk_only_delays),
-        STORY_TEST(value_of_a_floor_expires),
-        STORY_TEST(listing_outlasts_pruning),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

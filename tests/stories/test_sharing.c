@@ -85,7 +85,7 @@ static uint64_t transfer_ms(struct story *story, enum trick trick)
     return took_ms;
 }
 
-static void lying_neighbour_delays_a_transfer_by_little(struct story *story)
+STORY(lying_neighbour_delays_a_transfer_by_little, .stores = IN_MEMORY, .seeds = 3, .is_dear = true)
 {
     uint64_t alone_ms = transfer_ms(story, IS_AWAY);
     uint64_t limit_ms = alone_ms + most(2 * (uint64_t)STORY_SECOND_MS, alone_ms / 5);
@@ -94,16 +94,7 @@ static void lying_neighbour_delays_a_transfer_by_little(struct story *story)
         assert_in_range(transfer_ms(story, trick), 0, limit_ms);
 }
 
-static void test_lying_neighbour_delays_a_transfer_by_little(void **state)
-{
-    (void)state;
-    story_tell_over(lying_neighbour_delays_a_transfer_by_little, WORLD_MEMORY, 3);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(lying_neighbour_delays_a_transfer_by_little)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

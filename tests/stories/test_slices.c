@@ -137,7 +137,7 @@ static void assert_kept_values_prove_themselves(struct world *world)
     kept_event_clear(&kept);
 }
 
-static void ten_times_the_events(struct story *story)
+STORY(ten_times_the_events, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     for (int count = 2000; count <= 20000; count *= 10) {
         struct world *world = begin(story, 1);
@@ -154,7 +154,7 @@ static void ten_times_the_events(struct story *story)
 }
 
 /* The excerpt of each put needs the hash of the large event. */
-static void small_puts_under_a_far_seal(struct story *story)
+STORY(small_puts_under_a_far_seal, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 1);
 
@@ -165,7 +165,7 @@ static void small_puts_under_a_far_seal(struct story *story)
     story_end(story);
 }
 
-static void small_puts_replace_large_values(struct story *story)
+STORY(small_puts_replace_large_values, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 1);
 
@@ -180,7 +180,7 @@ static void small_puts_replace_large_values(struct story *story)
 }
 
 /* The store has each author's event at the floor, and a slice replaces it. */
-static void authors_with_large_events_at_the_floor(struct story *story)
+STORY(authors_with_large_events_at_the_floor, .stores = ON_SQLITE, .seeds = 1)
 {
     enum { NODES = 6 };
     struct world *world = begin(story, NODES);
@@ -195,7 +195,7 @@ static void authors_with_large_events_at_the_floor(struct story *story)
 }
 
 /* Causes can deliver the first events of several runs before the rest of any. */
-static void authors_with_far_seals(struct story *story)
+STORY(authors_with_far_seals, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip_node *node = world_gossip(world, 0)->node;
@@ -219,7 +219,7 @@ static void authors_with_far_seals(struct story *story)
 }
 
 /* A node that has just taken a floor still stores the events below it. */
-static void events_below_a_taken_floor(struct story *story)
+STORY(events_below_a_taken_floor, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip_node *node = world_gossip(world, 0)->node;
@@ -236,30 +236,7 @@ static void events_below_a_taken_floor(struct story *story)
     story_end(story);
 }
 
-#define ONCE_ON_A_DISK(name)                                                                       \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_SQLITE, 1);                                                    \
-    }
-
-ONCE_ON_A_DISK(ten_times_the_events)
-ONCE_ON_A_DISK(small_puts_under_a_far_seal)
-ONCE_ON_A_DISK(small_puts_replace_large_values)
-ONCE_ON_A_DISK(authors_with_large_events_at_the_floor)
-ONCE_ON_A_DISK(authors_with_far_seals)
-ONCE_ON_A_DISK(events_below_a_taken_floor)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(ten_times_the_events),
-        STORY_TEST(small_puts_under_a_far_seal),
-        STORY_TEST(small_puts_replace_large_values),
-        STORY_TEST(authors_with_large_events_at_the_floor),
-        STORY_TEST(authors_with_far_seals),
-        STORY_TEST(events_below_a_taken_floor),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

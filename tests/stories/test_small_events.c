@@ -25,13 +25,6 @@ enum {
     CARRIER_SIZE = 400, /* A datagram with such an event is larger, and a digest is smaller. */
 };
 
-#define SMALL_STORY(name, seeds)                                                                   \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_MEMORY, seeds);                                                \
-    }
-
 static const struct virtual_access adsl = {.down = 2000 * ACCESS_KBIT,
                                            .up = 256 * ACCESS_KBIT,
                                            .queue_ms = ACCESS_QUEUE_MS,
@@ -128,12 +121,12 @@ static void tell_of_cheats(struct story *story, const struct virtual_access *lin
     }
 }
 
-static void forwarder_cannot_hold_an_event_back_on_adsl(struct story *story)
+STORY(forwarder_cannot_hold_an_event_back_on_adsl, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
 {
     tell_of_cheats(story, &adsl, 5 * STORY_SECOND_MS);
 }
 
-static void forwarder_cannot_hold_an_event_back_on_2g(struct story *story)
+STORY(forwarder_cannot_hold_an_event_back_on_2g, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
 {
     struct virtual_access line = access_profiles[ACCESS_2G];
 
@@ -141,7 +134,7 @@ static void forwarder_cannot_hold_an_event_back_on_2g(struct story *story)
     tell_of_cheats(story, &line, 20 * STORY_SECOND_MS);
 }
 
-static void writer_dies_after_a_lost_push(struct story *story)
+STORY(writer_dies_after_a_lost_push, .stores = IN_MEMORY, .seeds = 5)
 {
     struct world *world = begin(story, &access_profiles[ACCESS_LTE]);
     unsigned unlucky = 1 + (unsigned)(story->seed % (WRITER - 1));
@@ -172,7 +165,7 @@ static uint32_t find_other_peer(const struct gossip_node *writer)
 
 /* The writer's check of the ring asks the next peer. If that is the forwarder or the monitor, it
  * shows nothing of the others. */
-static void writer_checks_one_peer_beside_forwarder_and_monitor(struct story *story)
+STORY(writer_checks_one_peer_beside_forwarder_and_monitor, .stores = IN_MEMORY, .seeds = 1)
 {
     struct world *world = begin(story, &adsl);
     struct gossip_node *writer = world_gossip(world, WRITER)->node;
@@ -208,9 +201,15 @@ static unsigned count_in_step(struct world *world, unsigned node)
 
 static struct story_figure not_in_step;
 
+static void judge_program_sees_its_peers_in_step_again(void)
+{
+    story_bound(&not_in_step, NODES - 1 - NODES / 3, NODES - 2);
+}
+
 /* The program looks for the first time after the event. If all nodes wake, as they do after a usual
  * push, a node has compared its events with about half of its peers within ten seconds. */
-static void program_sees_its_peers_in_step_again(struct story *story)
+STORY(program_sees_its_peers_in_step_again, .stores = IN_MEMORY, .seeds = 9,
+      .then = judge_program_sees_its_peers_in_step_again)
 {
     struct world *world = begin(story, &adsl);
 
@@ -232,8 +231,15 @@ static bool count_large(void *context, unsigned from, unsigned to,
 
 static struct story_figure large_copies;
 
+/* About one writer in thirty has gauged its line as far wider than it is, and pushes to all. */
+static void judge_many_equal_shops_use_relays(void)
+{
+    story_bound(&large_copies, MANY / 2, MANY - 1);
+}
+
 /* The first event names forty authors. Without a forwarder, its copies would take over a second. */
-static void many_equal_shops_use_relays(struct story *story)
+STORY(many_equal_shops_use_relays, .stores = IN_MEMORY, .seeds = 3,
+      .then = judge_many_equal_shops_use_relays, .is_dear = true)
 {
     static const char payload[PAYLOAD_SIZE];
     struct world *world = story_begin_with(story, MANY, &(struct world_options){0});
@@ -254,36 +260,7 @@ static void many_equal_shops_use_relays(struct story *story)
     story_end(story);
 }
 
-/* About one writer in thirty has gauged its line as far wider than it is, and pushes to all. */
-static void test_many_equal_shops_use_relays(void **state)
-{
-    (void)state;
-    story_tell_over(many_equal_shops_use_relays, WORLD_MEMORY, 3);
-    story_bound(&large_copies, MANY / 2, MANY - 1);
-}
-
-SMALL_STORY(forwarder_cannot_hold_an_event_back_on_adsl, 4)
-SMALL_STORY(forwarder_cannot_hold_an_event_back_on_2g, 4)
-SMALL_STORY(writer_checks_one_peer_beside_forwarder_and_monitor, 1)
-SMALL_STORY(writer_dies_after_a_lost_push, 5)
-
-static void test_program_sees_its_peers_in_step_again(void **state)
-{
-    (void)state;
-    story_tell_over(program_sees_its_peers_in_step_again, WORLD_MEMORY, 9);
-    story_bound(&not_in_step, NODES - 1 - NODES / 3, NODES - 2);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(forwarder_cannot_hold_an_event_back_on_adsl),
-        DEAR_STORY_TEST(forwarder_cannot_hold_an_event_back_on_2g),
-        DEAR_STORY_TEST(many_equal_shops_use_relays),
-        STORY_TEST(writer_checks_one_peer_beside_forwarder_and_monitor),
-        STORY_TEST(writer_dies_after_a_lost_push),
-        STORY_TEST(program_sees_its_peers_in_step_again),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

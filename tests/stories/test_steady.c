@@ -80,7 +80,7 @@ static uint64_t count_stored(unsigned number)
     return node_of(number)->delivery - node_of(number)->floor.marks.passed;
 }
 
-static void keep_waits_until_a_compaction_pays(struct story *story)
+STORY(keep_waits_until_a_compaction_pays, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     begin_steady(story, "keep = 100\n");
     write_some(1000, KEYS, 20, 500);
@@ -95,7 +95,7 @@ static void keep_waits_until_a_compaction_pays(struct story *story)
     story_end(story);
 }
 
-static void budget_counts_what_the_store_keeps(struct story *story)
+STORY(budget_counts_what_the_store_keeps, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     enum { OVERWRITES, NEW_KEYS, LARGER_VALUES, DOES_NOT_PRUNE, SET_BY_USER, CASES };
 
@@ -120,7 +120,8 @@ static void budget_counts_what_the_store_keeps(struct story *story)
     }
 }
 
-static void limit_prunes_early_only_in_a_hurry_and_only_what_is_read(struct story *story)
+STORY(limit_prunes_early_only_in_a_hurry_and_only_what_is_read, .stores = ON_SQLITE, .seed = 1,
+      .is_dear = true)
 {
     enum { QUICK, SLOW, UNREAD, KEPT, CASES };
 
@@ -146,7 +147,7 @@ static void limit_prunes_early_only_in_a_hurry_and_only_what_is_read(struct stor
 
 /* A bulk load fills a small store between two periods. Once it is past the early level, only slices
  * are left, and they are slow to make room for a compaction. */
-static void limit_sees_a_hurry_within_one_period(struct story *story)
+STORY(limit_sees_a_hurry_within_one_period, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     begin_steady(story, "store-max = 16MiB\nperiod = 1m\n");
     host_note_streams(world_gossip(world, WRITER), UINT64_MAX);
@@ -156,7 +157,7 @@ static void limit_sees_a_hurry_within_one_period(struct story *story)
     story_end(story);
 }
 
-static void limit_frees_room_for_the_next_compaction(struct story *story)
+STORY(limit_frees_room_for_the_next_compaction, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     enum { MANY_KEYS = 600 };
 
@@ -168,7 +169,7 @@ static void limit_frees_room_for_the_next_compaction(struct story *story)
     story_end(story);
 }
 
-static void small_write_starts_no_count_of_all_keys(struct story *story)
+STORY(small_write_starts_no_count_of_all_keys, .stores = ON_SQLITE, .seed = 1)
 {
     const struct live_size *live_size;
     uint64_t due_ms;
@@ -189,7 +190,7 @@ static void small_write_starts_no_count_of_all_keys(struct story *story)
 }
 
 /* Each lasting key comes among many puts that are replaced, so it keeps a long chain of links. */
-static void lasting_values_count_with_their_links(struct story *story)
+STORY(lasting_values_count_with_their_links, .stores = ON_SQLITE, .seed = 1)
 {
     struct gossip_room room;
 
@@ -206,7 +207,7 @@ static void lasting_values_count_with_their_links(struct story *story)
 }
 
 /* Slices give all these values their proofs before they free any room. */
-static void first_slices_keep_pace_and_fill_no_store(struct story *story)
+STORY(first_slices_keep_pace_and_fill_no_store, .stores = ON_SQLITE, .seed = 1)
 {
     enum { MANY_KEYS = 2700 };
 
@@ -221,7 +222,7 @@ static void first_slices_keep_pace_and_fill_no_store(struct story *story)
     story_end(story);
 }
 
-static void slices_take_no_history_without_writes(struct story *story)
+STORY(slices_take_no_history_without_writes, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     enum { MANY_KEYS = 2700 };
     uint64_t passed;
@@ -242,7 +243,7 @@ static void slices_take_no_history_without_writes(struct story *story)
 
 /* Such keys are the numbers of orders, say. Slices would only enlarge this store. A night in which
  * only one key is written changes nothing about that. */
-static void ever_new_keys_keep_their_history(struct story *story)
+STORY(ever_new_keys_keep_their_history, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     for (uint64_t writes = 1; writes <= 2; writes++) {
         begin_steady_with(story, 1, "", "store-max = 8MiB\nkeep = 30d\n");
@@ -255,7 +256,7 @@ static void ever_new_keys_keep_their_history(struct story *story)
 }
 
 /* These values take over half of the room once they are pruned, but no new keys come. */
-static void slices_begin_early_once_the_keys_are_loaded(struct story *story)
+STORY(slices_begin_early_once_the_keys_are_loaded, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
     enum { MANY_KEYS = 5200 };
 
@@ -269,7 +270,7 @@ static void slices_begin_early_once_the_keys_are_loaded(struct story *story)
     story_end(story);
 }
 
-static void large_values_are_counted_at_once(struct story *story)
+STORY(large_values_are_counted_at_once, .stores = ON_SQLITE, .seed = 1)
 {
     begin_steady(story, "store-max = 4MiB\n");
     for (uint64_t batch = 1; batch <= 2; batch++) {
@@ -281,7 +282,7 @@ static void large_values_are_counted_at_once(struct story *story)
     story_end(story);
 }
 
-static void events_gather_only_while_the_volume_has_room(struct story *story)
+STORY(events_gather_only_while_the_volume_has_room, .stores = ON_SQLITE, .seed = 1)
 {
     enum { ROOMY, SMALL, TINY, CASES, LARGE_KEYS = 800 };
 
@@ -312,7 +313,7 @@ static int scan_without_volume(struct gossip_table *table, uint32_t space, const
 
 /* Other files fill the volume at once, when many events have gathered. The table is a program's
  * own, so only the failed saves tell. */
-static void full_volume_ends_the_gathering(struct story *story)
+STORY(full_volume_ends_the_gathering, .stores = ON_SQLITE, .seed = 1)
 {
     static struct gossip_table_ops earlier;
     uint64_t refused;
@@ -337,7 +338,7 @@ static bool writer_has_no_excuse(struct world *told)
     return host_find_outrun(world_gossip(told, WRITER)) == NULL;
 }
 
-static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *story)
+STORY(both_ends_tell_of_a_writer_that_outruns_an_archive, .stores = ON_SQLITE, .seed = 1)
 {
     enum { ARCHIVE = 2, ALL_PRUNE = 0, HOLDS_BACK, OTHERS_BUILD_ON_IT, CASES };
 
@@ -368,41 +369,7 @@ static void both_ends_tell_of_a_writer_that_outruns_an_archive(struct story *sto
     }
 }
 
-GUARD(lasting_values_count_with_their_links, WORLD_SQLITE)
-GUARD(first_slices_keep_pace_and_fill_no_store, WORLD_SQLITE)
-GUARD(slices_take_no_history_without_writes, WORLD_SQLITE)
-GUARD(ever_new_keys_keep_their_history, WORLD_SQLITE)
-GUARD(slices_begin_early_once_the_keys_are_loaded, WORLD_SQLITE)
-GUARD(large_values_are_counted_at_once, WORLD_SQLITE)
-GUARD(events_gather_only_while_the_volume_has_room, WORLD_SQLITE)
-GUARD(full_volume_ends_the_gathering, WORLD_SQLITE)
-GUARD(both_ends_tell_of_a_writer_that_outruns_an_archive, WORLD_SQLITE)
-GUARD(keep_waits_until_a_compaction_pays, WORLD_SQLITE)
-GUARD(budget_counts_what_the_store_keeps, WORLD_SQLITE)
-GUARD(limit_prunes_early_only_in_a_hurry_and_only_what_is_read, WORLD_SQLITE)
-GUARD(limit_sees_a_hurry_within_one_period, WORLD_SQLITE)
-GUARD(limit_frees_room_for_the_next_compaction, WORLD_SQLITE)
-GUARD(small_write_starts_no_count_of_all_keys, WORLD_SQLITE)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(lasting_values_count_with_their_links),
-        STORY_TEST(first_slices_keep_pace_and_fill_no_store),
-        DEAR_STORY_TEST(slices_take_no_history_without_writes),
-        DEAR_STORY_TEST(ever_new_keys_keep_their_history),
-        DEAR_STORY_TEST(slices_begin_early_once_the_keys_are_loaded),
-        STORY_TEST(large_values_are_counted_at_once),
-        STORY_TEST(events_gather_only_while_the_volume_has_room),
-        STORY_TEST(full_volume_ends_the_gathering),
-        STORY_TEST(both_ends_tell_of_a_writer_that_outruns_an_archive),
-        DEAR_STORY_TEST(keep_waits_until_a_compaction_pays),
-        DEAR_STORY_TEST(budget_counts_what_the_store_keeps),
-        DEAR_STORY_TEST(limit_prunes_early_only_in_a_hurry_and_only_what_is_read),
-        DEAR_STORY_TEST(limit_sees_a_hurry_within_one_period),
-        DEAR_STORY_TEST(limit_frees_room_for_the_next_compaction),
-        STORY_TEST(small_write_starts_no_count_of_all_keys),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 /* Two carts, filled apart. A second exchange changes nothing. */
-static void two_carts(struct story *story)
+STORY(two_carts)
 {
     struct world *world = story_begin(story, 2);
     struct gossip_stats before;
@@ -38,7 +38,7 @@ static void two_carts(struct story *story)
 }
 
 /* Three friends chat. */
-static void three_friends_chat(struct story *story)
+STORY(three_friends_chat)
 {
     struct world *world = story_begin(story, 3);
 
@@ -66,7 +66,7 @@ static void three_friends_chat(struct story *story)
 }
 
 /* A customer cancels while the restaurant, which has not seen it, prepares. */
-static void order_states(struct story *story)
+STORY(order_states)
 {
     struct world *world = story_begin(story, 2);
     const unsigned c = 0;
@@ -92,7 +92,7 @@ static void order_states(struct story *story)
 }
 
 /* A delivery round. */
-static void delivery_round(struct story *story)
+STORY(delivery_round)
 {
     struct world *world = story_begin(story, 3);
     const unsigned r = 0;
@@ -118,7 +118,7 @@ static void delivery_round(struct story *story)
 }
 
 /* A delay is announced, and cascades. */
-static void delay_cascade(struct story *story)
+STORY(delay_cascade)
 {
     struct world *world = story_begin(story, 3);
     const unsigned b = 0;
@@ -143,7 +143,7 @@ static void delay_cascade(struct story *story)
 }
 
 /* Wall clocks are in the wrong order; the relation and the displayed order are not. */
-static void skewed_wall_clocks(struct story *story)
+STORY(skewed_wall_clocks)
 {
     struct world *world = story_begin(story, 2);
 
@@ -160,7 +160,7 @@ static void skewed_wall_clocks(struct story *story)
 }
 
 /* A flood cuts three stations off from each other. */
-static void flood(struct story *story)
+STORY(flood)
 {
     struct world *world = story_begin(story, 3);
 
@@ -185,7 +185,7 @@ static void flood(struct story *story)
 }
 
 /* Four services, each acting on what it has seen. */
-static void four_services(struct story *story)
+STORY(four_services)
 {
     struct world *world = story_begin(story, 4);
     static const struct {
@@ -214,7 +214,7 @@ static void four_services(struct story *story)
 }
 
 /* Five regions write apart, sync, and sync again. */
-static void five_regions(struct story *story)
+STORY(five_regions)
 {
     struct world *world = story_begin(story, 5);
     static const unsigned writes[5] = {2, 1, 2, 1, 0};
@@ -260,7 +260,7 @@ static void five_regions(struct story *story)
 }
 
 /* The comment arrives before the post it answers. */
-static void post_and_comment(struct story *story)
+STORY(post_and_comment)
 {
     struct world *world = story_begin(story, 3);
     struct gossip_held held[4];
@@ -289,7 +289,7 @@ static void post_and_comment(struct story *story)
 }
 
 /* A later event arrives first. It waits, and nobody sees a half-merged clock. */
-static void later_first(struct story *story)
+STORY(later_first)
 {
     struct world *world = story_begin(story, 2);
     struct story_lost lost = {.from = 1, .to = 0};
@@ -315,7 +315,7 @@ static void later_first(struct story *story)
 }
 
 /* A node is killed and started again. */
-static void restart(struct story *story)
+STORY(restart)
 {
     struct world *world = story_begin(story, 2);
 
@@ -335,7 +335,7 @@ static void restart(struct story *story)
 }
 
 /* What was published before a restart is served after it. */
-static void restart_with_events(struct story *story)
+STORY(restart_with_events)
 {
     struct world *world = story_begin(story, 2);
 
@@ -353,7 +353,7 @@ static void restart_with_events(struct story *story)
 }
 
 /* A sync one way, then both write apart. */
-static void one_way_sync(struct story *story)
+STORY(one_way_sync)
 {
     struct world *world = story_begin(story, 2);
 
@@ -369,7 +369,7 @@ static void one_way_sync(struct story *story)
 }
 
 /* The same event twice is one event, and equal is not concurrent. */
-static void equal_is_not_concurrent(struct story *story)
+STORY(equal_is_not_concurrent)
 {
     static const struct virtual_link twice = {.jitter_ms = 30, .duplicate_ppm = 1000000};
     struct world *world = story_begin(story, 2);
@@ -388,7 +388,7 @@ static void equal_is_not_concurrent(struct story *story)
 }
 
 /* Any one datagram is lost, the first of what follows or a later one, in either direction. */
-static void lost_delta(struct story *story)
+STORY(lost_delta)
 {
     for (unsigned which = 0; which < 12; which++) {
         struct world *world = story_begin(story, 2);
@@ -407,43 +407,7 @@ static void lost_delta(struct story *story)
     }
 }
 
-STORY(two_carts)
-STORY(three_friends_chat)
-STORY(order_states)
-STORY(delivery_round)
-STORY(delay_cascade)
-STORY(skewed_wall_clocks)
-STORY(flood)
-STORY(four_services)
-STORY(five_regions)
-STORY(post_and_comment)
-STORY(later_first)
-STORY(restart)
-STORY(restart_with_events)
-STORY(one_way_sync)
-STORY(equal_is_not_concurrent)
-STORY(lost_delta)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(two_carts),
-        STORY_TEST(three_friends_chat),
-        STORY_TEST(order_states),
-        STORY_TEST(delivery_round),
-        STORY_TEST(delay_cascade),
-        STORY_TEST(skewed_wall_clocks),
-        STORY_TEST(flood),
-        STORY_TEST(four_services),
-        STORY_TEST(five_regions),
-        STORY_TEST(post_and_comment),
-        STORY_TEST(later_first),
-        STORY_TEST(restart),
-        STORY_TEST(restart_with_events),
-        STORY_TEST(one_way_sync),
-        STORY_TEST(equal_is_not_concurrent),
-        STORY_TEST(lost_delta),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

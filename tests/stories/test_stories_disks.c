@@ -47,7 +47,7 @@ static void power_fails_at(struct story *story, uint64_t operation, enum virtual
 }
 
 /* D1, D2, D3. */
-static void power_fails(struct story *story)
+STORY(power_fails, .stores = ON_SQLITE)
 {
     for (enum virtual_damage damage = VIRTUAL_DAMAGE_NONE; damage < VIRTUAL_DAMAGES; damage++) {
         for (uint64_t operation = 1; operation <= 10; operation++)
@@ -121,21 +121,21 @@ static void commit_fails(struct story *story, enum virtual_operation operation, 
 }
 
 /* D5. */
-static void sync_fails(struct story *story)
+STORY(sync_fails, .stores = ON_SQLITE)
 {
     commit_fails(story, VIRTUAL_SYNC, 1);
     commit_fails(story, VIRTUAL_SYNC, UINT64_MAX);
 }
 
 /* D6. */
-static void write_fails(struct story *story)
+STORY(write_fails, .stores = ON_SQLITE)
 {
     commit_fails(story, VIRTUAL_WRITE, 1);
     commit_fails(story, VIRTUAL_WRITE, UINT64_MAX);
 }
 
 /* D6: what cannot be read is not made up. Once it can be, everything is there. */
-static void read_fails(struct story *story)
+STORY(read_fails, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -154,7 +154,7 @@ static void read_fails(struct story *story)
 
 /* D7: the disk is full for a minute. Until there is room nothing is written, neither its own events
  * nor others', but it goes on answering; then it goes on by itself. */
-static void full_for_a_minute(struct story *story)
+STORY(full_for_a_minute, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     uint64_t boot = story_stats(world, 0).boot;
@@ -193,7 +193,7 @@ static void count_full(void *context, uint64_t time_ms, const char *line)
 
 /* D7: there is room for what is tried, and none for what is to be written: the node does not take
  * the disk for freed as long as no event is written. */
-static void full_for_what_is_large(struct story *story)
+STORY(full_for_what_is_large, .stores = ON_SQLITE)
 {
     static char large[60000];
     struct world *world = story_begin(story, 2);
@@ -219,7 +219,7 @@ static void full_for_what_is_large(struct story *story)
 
 /* D7: an empty store needs room to start. A node that has run before starts read-only and shows
  * what it has. It tells nobody of a boot that it cannot count, and counts it when there is room. */
-static void full_at_start(struct story *story)
+STORY(full_at_start, .stores = ON_SQLITE)
 {
     struct world_options options = {.stopped = true};
     struct world *world = story_begin_with(story, 2, &options);
@@ -264,7 +264,7 @@ static void full_at_start(struct story *story)
 }
 
 /* D7, D13: a backup that is restored to a full disk is known for one when there is room. */
-static void restored_without_room(struct story *story)
+STORY(restored_without_room, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -291,7 +291,7 @@ static void restored_without_room(struct story *story)
 
 /* D7: the file system copies on write, so that not even what was written can be written once more.
  * It can be read; as the disk may not have all of it, nobody else is told. */
-static void full_copy_on_write(struct story *story)
+STORY(full_copy_on_write, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     struct sent sent = {.from = 0};
@@ -317,7 +317,7 @@ static void full_copy_on_write(struct story *story)
 }
 
 /* D17: each sync takes a second. Everything is late, and right. */
-static void slow_disk(struct story *story)
+STORY(slow_disk, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
 
@@ -333,7 +333,7 @@ static void slow_disk(struct story *story)
 
 /* D17: one sync takes half a minute. What has come meanwhile is dealt with once; no timer makes up
  * for what it has missed. */
-static void stalled_disk(struct story *story)
+STORY(stalled_disk, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
     struct sent sent = {.from = 0};
@@ -356,7 +356,7 @@ static void stalled_disk(struct story *story)
 }
 
 /* D22: two thousand restarts. Only the boots are counted; the clock does not grow. */
-static void restart_storm(struct story *story)
+STORY(restart_storm, .seeds = 1, .is_dear = true)
 {
     struct world *world = story_begin(story, 2);
     uint64_t boot;
@@ -458,19 +458,19 @@ static void set_back(struct story *story, bool by_copying, unsigned lost)
     story_end(story);
 }
 
-static void restored_backup(struct story *story)
+STORY(restored_backup, .stores = ON_SQLITE)
 {
     set_back(story, true, 50);
 }
 
-static void restored_machine(struct story *story)
+STORY(restored_machine, .stores = ON_SQLITE)
 {
     set_back(story, false, 50);
 }
 
 /* Files that are copied over those that are there keep inode and birth time. What the database
  * keeps of its side file is then of an older one. */
-static void copied_over(struct story *story)
+STORY(copied_over, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -498,12 +498,12 @@ static void copied_over(struct story *story)
 }
 
 /* The same where the backup is one event old, and where it is many. */
-static void restored_one_event_old(struct story *story)
+STORY(restored_one_event_old, .stores = ON_SQLITE)
 {
     set_back(story, story->seed % 2 == 0, 1);
 }
 
-static void restored_many_events_old(struct story *story)
+STORY(restored_many_events_old, .stores = ON_SQLITE)
 {
     if (story->seed <= 2)
         set_back(story, story->seed % 2 == 0, story_is_short() ? 500 : 10000);
@@ -511,7 +511,7 @@ static void restored_many_events_old(struct story *story)
 
 /* D13, D7: a node that was set back hears from its peers of how many boots it has had. A full disk,
  * over which it is made again, takes that from it neither in this boot nor in the next. */
-static void boots_are_heard_of(struct story *story)
+STORY(boots_are_heard_of, .stores = ON_SQLITE)
 {
     struct world_options options = {.unchecked = true};
     struct world *world = story_begin_with(story, 3, &options);
@@ -558,7 +558,7 @@ static void boots_are_heard_of(struct story *story)
 
 /* The same while the disk is full from the start of the wait to its end: it is told then, and until
  * then nothing is lost of what it could not save. */
-static void boots_are_heard_of_without_room(struct story *story)
+STORY(boots_are_heard_of_without_room, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     uint64_t boots;
@@ -615,7 +615,7 @@ static void back_up_and_go_on(struct world *world)
 
 /* D13: nobody is there to ask, and nothing on the machine tells. Whoever is met afterwards has
  * heard of a later boot: what may have been written in that is unknown, so a new epoch opens. */
-static void boot_is_heard_of_late(struct story *story)
+STORY(boot_is_heard_of_late, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -637,7 +637,7 @@ static void boot_is_heard_of_late(struct story *story)
 
 /* The same node meets one who has heard it under a later boot when it has opened its epoch: what
  * was written before that is no matter any more. */
-static void boot_is_heard_of_after_the_epoch(struct story *story)
+STORY(boot_is_heard_of_after_the_epoch, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -655,7 +655,7 @@ static void boot_is_heard_of_after_the_epoch(struct story *story)
 }
 
 /* Nor in a later boot: it counts on from past all boots that it can have forgotten. */
-static void boot_is_heard_of_after_a_restart(struct story *story)
+STORY(boot_is_heard_of_after_a_restart, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -689,7 +689,7 @@ static void lose_everything(struct world *world, unsigned node)
 
 /* D10: who is rebuilt of nothing writes as an author of whom nobody has heard, and is told its
  * boots all the same: else it would hear of them later, once more and once more. */
-static void boots_are_heard_of_by_a_new_author(struct story *story)
+STORY(boots_are_heard_of_by_a_new_author, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -727,7 +727,7 @@ static uint64_t datagrams_in(struct world *world, uint64_t ms)
 
 /* D10: an event is lost with all who had it, and the third node holds back one that had seen it: it
  * asks for it now and then, and everybody falls quiet all the same. */
-static void waiting_for_what_is_lost(struct story *story)
+STORY(waiting_for_what_is_lost, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
     struct gossip_stats stats = {.held_events = 0};
@@ -765,7 +765,7 @@ static int take_author_with_events(void *context, const struct gossip_record *re
 }
 
 /* D10: a flipped bit has put a floor under events that are all kept. */
-static void floor_under_what_is_kept(struct story *story)
+STORY(floor_under_what_is_kept, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     struct gossip_record author = {.kind = GOSSIP_RECORD_META};
@@ -807,7 +807,7 @@ static int refuse_side(struct gossip_store *store, const struct gossip_side *sid
 
 /* D7: a node that has to open an epoch has room for its events, and none for the side file that
  * names it. Nothing is written, it runs on, and does so when there is room. */
-static void no_room_for_the_side_file(struct story *story)
+STORY(no_room_for_the_side_file, .stores = ON_SQLITE)
 {
     static struct gossip_store_ops ops;
     struct world *world = story_begin(story, 2);
@@ -842,7 +842,7 @@ static void no_room_for_the_side_file(struct story *story)
 
 /* D13: nobody is there to ask. What nobody has seen is gone; it goes on under a new epoch all the
  * same, as soon as it has waited. */
-static void restored_alone(struct story *story)
+STORY(restored_alone, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     uint64_t began;
@@ -870,7 +870,7 @@ static void restored_alone(struct story *story)
 
 /* D13: what it had said turns up only after it has gone on: it is of the old epoch, and in nobody's
  * way. */
-static void restored_and_peers_come_later(struct story *story)
+STORY(restored_and_peers_come_later, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
 
@@ -898,7 +898,7 @@ static void restored_and_peers_come_later(struct story *story)
 
 /* A node that only starts again never opens an epoch, whatever was lost of what it had not synced,
  * and does not wait for long where somebody answers. */
-static void restart_keeps_its_epoch(struct story *story)
+STORY(restart_keeps_its_epoch, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -923,7 +923,7 @@ static void restart_keeps_its_epoch(struct story *story)
 
 /* Whoever joins somebody asks before its first event what is known of it, and has the answer as
  * soon as three datagrams have gone there and back, at 5 to 40 ms each way. */
-static void first_event_after_an_answer(struct story *story)
+STORY(first_event_after_an_answer, .stores = ON_SQLITE)
 {
     struct world_options options = {.stopped = true};
     struct world *world = story_begin_with(story, 2, &options);
@@ -947,7 +947,7 @@ static void first_event_after_an_answer(struct story *story)
 
 /* Each start is in a container made anew on the same files: with another host name, with another
  * machine id, or with none. That is an ordinary restart, with peers in reach and without. */
-static void container_made_anew(struct story *story)
+STORY(container_made_anew, .stores = ON_SQLITE)
 {
     enum { STARTS = 20 };
     struct world *world = story_begin(story, story->seed % 2 == 0 ? 1 : 2);
@@ -1073,7 +1073,7 @@ static void nothing_is_dominated(struct story *story, bool has_asked)
 /* A node that has lost a part of its state, by corruption or by somebody's mistake, starts again
  * and is written to. There, its counter went on from what was left; the others' clocks covered that
  * number; and the write, acknowledged, was repaired out of existence. */
-static void riak_679(struct story *story)
+STORY(riak_679)
 {
     struct world *world = story_begin(story, 3);
 
@@ -1088,7 +1088,7 @@ static void riak_679(struct story *story)
 
 /* The same, and the node can ask nobody before it writes. That it has forgotten something its files
  * tell. */
-static void riak_679_alone(struct story *story)
+STORY(riak_679_alone, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
 
@@ -1103,7 +1103,7 @@ static void riak_679_alone(struct story *story)
 
 /* The same, and nothing tells it: it does what Riak did, and gives a number a second time. Once it
  * meets the others neither of the two counts, and both are written again. */
-static void riak_679_unknowing(struct story *story)
+STORY(riak_679_unknowing)
 {
     struct world *world = story_begin(story, 3);
 
@@ -1126,7 +1126,7 @@ static void riak_679_unknowing(struct story *story)
 }
 
 /* The side file has gone, or says something else: the old epoch ends. */
-static void side_file_is_missing(struct story *story)
+STORY(side_file_is_missing, .stores = ON_SQLITE)
 {
     struct world_options options = {.unchecked = true}; /* The record knows nothing of this file. */
     struct world *world = story_begin_with(story, 2, &options);
@@ -1149,7 +1149,7 @@ static void side_file_is_missing(struct story *story)
 /* D11: the end of the log is damaged, or all of it gone. SQLite takes it for one that ends there,
  * and finds nothing wrong. Of a whole log the side file tells, since the boot went with it; of its
  * last commits only those who have heard of them. Either way the next event is in a new epoch. */
-static void log_is_damaged(struct story *story)
+STORY(log_is_damaged, .stores = ON_SQLITE)
 {
     struct world_options options = {.unchecked = true}; /* The record knows nothing of this. */
     struct world *world = story_begin_with(story, 2, &options);
@@ -1183,7 +1183,7 @@ static void log_is_damaged(struct story *story)
 
 /* The side file is renewed before the event that passes its mark is saved. A kill in between is no
  * sign that the store was set back. */
-static void killed_at_the_mark(struct story *story)
+STORY(killed_at_the_mark, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 1);
 
@@ -1203,7 +1203,7 @@ static void killed_at_the_mark(struct story *story)
 }
 
 /* Evidence that was found outlives a crash before it is acted upon. */
-static void evidence_outlives_a_crash(struct story *story)
+STORY(evidence_outlives_a_crash, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -1228,7 +1228,7 @@ static void evidence_outlives_a_crash(struct story *story)
 /* D14: somebody starts a copy of a node's files beside it, before it or after it, joined to it
  * or to others. The copy tells by itself that it is one, hears of the node in use, and stops before
  * it writes; the other goes on, as the author that it was. */
-static void cloned(struct story *story)
+STORY(cloned, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
     unsigned original = (unsigned)(story->seed % 3);
@@ -1270,7 +1270,7 @@ static void cloned(struct story *story)
 
 /* The copy's disk is full when it hears of the other: it cannot save that, and stops all the same.
  */
-static void cloned_without_room(struct story *story)
+STORY(cloned_without_room, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
     unsigned clone;
@@ -1299,7 +1299,7 @@ static void cloned_without_room(struct story *story)
 /* Only n1 hears a copy that writes, and then the copy is put away. Only the next start of n1 shows
  * whether the events still exist: its save has failed, or it is restored to before them. All nodes
  * must get them if they do, and agree without them if not. */
-static void clone_is_put_away(struct story *story)
+STORY(clone_is_put_away, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
     bool is_restored = story->seed % 3 == 0;
@@ -1343,7 +1343,7 @@ static void clone_is_put_away(struct story *story)
 
 /* D14: a node was moved to another machine by copying its files, and is in use there. The old
  * machine boots: its node has no sign of being old, and yields all the same. */
-static void old_copy_starts(struct story *story)
+STORY(old_copy_starts, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
     unsigned moved;
@@ -1369,7 +1369,7 @@ static void old_copy_starts(struct story *story)
 
 /* Both have been in use for long when the network is whole again: one of them goes on, and nothing
  * is lost of what the other has told anybody. */
-static void cloned_in_a_split(struct story *story)
+STORY(cloned_in_a_split, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 4);
     unsigned clone;
@@ -1405,7 +1405,7 @@ static void cloned_in_a_split(struct story *story)
 
 /* The first version marked a node that had heard of a double, the original too, and refused to
  * start it ever again. It starts, and goes on where no double is there. */
-static void marked_as_cloned(struct story *story)
+STORY(marked_as_cloned, .stores = ON_SQLITE)
 {
     const struct gossip_record record = {.kind = GOSSIP_RECORD_META,
                                          .as.meta = {.name = "cloned", .number = 1}};
@@ -1430,7 +1430,7 @@ static void marked_as_cloned(struct story *story)
 }
 
 /* The snapshot is older than the node's first event. Its user removes the side file to tell it. */
-static void side_file_is_missing_before_the_first_event(struct story *story)
+STORY(side_file_is_missing_before_the_first_event, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
 
@@ -1450,103 +1450,9 @@ static void side_file_is_missing_before_the_first_event(struct story *story)
     story_end(story);
 }
 
-STORY_OF_DISKS(power_fails)
-STORY_OF_DISKS(sync_fails)
-STORY_OF_DISKS(write_fails)
-STORY_OF_DISKS(read_fails)
-STORY_OF_DISKS(full_for_a_minute)
-STORY_OF_DISKS(full_for_what_is_large)
-STORY_OF_DISKS(full_at_start)
-STORY_OF_DISKS(restored_without_room)
-STORY_OF_DISKS(full_copy_on_write)
-STORY_OF_DISKS(slow_disk)
-STORY_OF_DISKS(stalled_disk)
-LONG_STORY(restart_storm, 1)
-STORY_OF_DISKS(restored_backup)
-STORY_OF_DISKS(restored_machine)
-STORY_OF_DISKS(copied_over)
-STORY_OF_DISKS(restored_one_event_old)
-STORY_OF_DISKS(restored_many_events_old)
-STORY_OF_DISKS(boots_are_heard_of)
-STORY_OF_DISKS(boots_are_heard_of_without_room)
-STORY_OF_DISKS(boot_is_heard_of_late)
-STORY_OF_DISKS(boot_is_heard_of_after_the_epoch)
-STORY_OF_DISKS(boot_is_heard_of_after_a_restart)
-STORY_OF_DISKS(boots_are_heard_of_by_a_new_author)
-STORY_OF_DISKS(waiting_for_what_is_lost)
-STORY_OF_DISKS(floor_under_what_is_kept)
-STORY_OF_DISKS(no_room_for_the_side_file)
-STORY_OF_DISKS(restored_alone)
-STORY_OF_DISKS(restored_and_peers_come_later)
-STORY(riak_679)
-STORY_OF_DISKS(riak_679_alone)
-STORY(riak_679_unknowing)
-STORY_OF_DISKS(restart_keeps_its_epoch)
-STORY_OF_DISKS(first_event_after_an_answer)
-STORY_OF_DISKS(container_made_anew)
-STORY_OF_DISKS(side_file_is_missing)
-STORY_OF_DISKS(log_is_damaged)
-STORY_OF_DISKS(killed_at_the_mark)
-STORY_OF_DISKS(evidence_outlives_a_crash)
-STORY_OF_DISKS(cloned)
-STORY_OF_DISKS(cloned_without_room)
-STORY_OF_DISKS(clone_is_put_away)
-STORY_OF_DISKS(old_copy_starts)
-STORY_OF_DISKS(cloned_in_a_split)
-STORY_OF_DISKS(marked_as_cloned)
-STORY_OF_DISKS(side_file_is_missing_before_the_first_event)
-
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(power_fails),
-        STORY_TEST(sync_fails),
-        STORY_TEST(write_fails),
-        STORY_TEST(read_fails),
-        STORY_TEST(full_for_what_is_large),
-        STORY_TEST(full_for_a_minute),
-        STORY_TEST(full_at_start),
-        STORY_TEST(restored_without_room),
-        STORY_TEST(full_copy_on_write),
-        STORY_TEST(slow_disk),
-        STORY_TEST(stalled_disk),
-        DEAR_STORY_TEST(restart_storm),
-        STORY_TEST(restored_backup),
-        STORY_TEST(restored_machine),
-        STORY_TEST(copied_over),
-        STORY_TEST(restored_one_event_old),
-        STORY_TEST(restored_many_events_old),
-        STORY_TEST(boots_are_heard_of),
-        STORY_TEST(boots_are_heard_of_without_room),
-        STORY_TEST(boot_is_heard_of_late),
-        STORY_TEST(boot_is_heard_of_after_the_epoch),
-        STORY_TEST(boot_is_heard_of_after_a_restart),
-        STORY_TEST(boots_are_heard_of_by_a_new_author),
-        STORY_TEST(waiting_for_what_is_lost),
-        STORY_TEST(floor_under_what_is_kept),
-        STORY_TEST(no_room_for_the_side_file),
-        STORY_TEST(restored_alone),
-        STORY_TEST(restored_and_peers_come_later),
-        STORY_TEST(riak_679),
-        STORY_TEST(riak_679_alone),
-        STORY_TEST(riak_679_unknowing),
-        STORY_TEST(restart_keeps_its_epoch),
-        STORY_TEST(first_event_after_an_answer),
-        STORY_TEST(container_made_anew),
-        STORY_TEST(side_file_is_missing),
-        STORY_TEST(log_is_damaged),
-        STORY_TEST(killed_at_the_mark),
-        STORY_TEST(evidence_outlives_a_crash),
-        STORY_TEST(cloned),
-        STORY_TEST(cloned_without_room),
-        STORY_TEST(clone_is_put_away),
-        STORY_TEST(old_copy_starts),
-        STORY_TEST(cloned_in_a_split),
-        STORY_TEST(marked_as_cloned),
-        STORY_TEST(side_file_is_missing_before_the_first_event),
-    };
-
     if (argc > 1)
         cmocka_set_test_filter(argv[1]); /* One story: its name, with * and ?. */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

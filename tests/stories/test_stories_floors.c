@@ -107,7 +107,7 @@ static void end_without_n5(struct story *story, enum gossip_member_state state, 
     end_with(story, values);
 }
 
-static void leaves(struct story *story)
+STORY(leaves, .seeds = 1)
 {
     struct world *world = begin(story, 5, 1 << 3 | 1 << 6);
 
@@ -139,7 +139,7 @@ static void hear_from(struct world *world, unsigned node, bool restarts)
 
 /* n1 knows that n5 has left, and n2 evicts it. The seed's bits choose whether n2 knew, which of the
  * two the others hear first, and whether they restart. */
-static void leaves_and_is_evicted(struct story *story)
+STORY(leaves_and_is_evicted, .seeds = 8)
 {
     struct world *world = begin(story, 5, 1 << 3 | 1 << 6);
     bool evictor_knows = (story->seed & 1) != 0;
@@ -165,7 +165,7 @@ static void leaves_and_is_evicted(struct story *story)
 }
 
 /* The eviction comes when the leaving is below all floors. */
-static void evicted_below_floors(struct story *story)
+STORY(evicted_below_floors, .seeds = 1)
 {
     struct world *world = begin(story, 5, 1 << 3 | 1 << 6);
 
@@ -179,7 +179,7 @@ static void evicted_below_floors(struct story *story)
 }
 
 /* V is below all floors, and R above. When R is cut off, V is the value again. */
-static void cut_above_floor(struct story *story)
+STORY(cut_above_floor, .seeds = 2)
 {
     struct world *world = begin(story, 3, 0);
 
@@ -219,7 +219,7 @@ static bool hold_page(void *context, unsigned from, unsigned to,
 
 /* n1 lacks V after a cut below its floor. While V is on its way, it is deleted, and n1 prunes the
  * delete. */
-static void value_arrives_after_its_delete(struct story *story)
+STORY(value_arrives_after_its_delete, .seeds = 2)
 {
     struct world *world = begin(story, 3, 0);
     const struct gossip_address from = world_address(world, 2);
@@ -282,7 +282,7 @@ static bool count_bytes(void *context, unsigned from, unsigned to,
 
 /* n3 has joined from a floor, so it and n1 compare their values again when n2 is evicted. The two
  * lists would take over 500 kB. */
-static void eviction_that_cuts_nothing_costs_little(struct story *story)
+STORY(eviction_that_cuts_nothing_costs_little, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin(story, 2, 0);
     uint64_t bytes = 0;
@@ -302,12 +302,6 @@ static void eviction_that_cuts_nothing_costs_little(struct story *story)
     print_message("two minutes with an eviction: %u bytes\n", (unsigned)bytes);
     assert_in_range(bytes, 1, 30000);
     end_with(story, "");
-}
-
-static void test_eviction_that_cuts_nothing_costs_little(void **state)
-{
-    (void)state;
-    story_tell_over(eviction_that_cuts_nothing_costs_little, WORLD_MEMORY, 1);
 }
 
 /* n2 replaces or deletes some of many values, and n1 prunes these. n3 never sees that, so its
@@ -347,7 +341,7 @@ static void test_values_come_back_from_a_long_list(void **state)
 
 /* Only n2 gets "first". n3 is set back, writes "second" with the same dot, and prunes it. n1 does
  * not prune, so it proves the fork when n2 is back. */
-static void fork_below_floor(struct story *story)
+STORY(fork_below_floor, .stores = ON_SQLITE, .seeds = 3)
 {
     struct world *world = begin(story, 3, 0);
 
@@ -404,7 +398,7 @@ static void fork_pruned_branch(struct world *world)
 }
 
 /* The seed chooses whether n4 stores more events above its floor. */
-static void holder_has_pruned_the_branch(struct story *story)
+STORY(holder_has_pruned_the_branch, .stores = ON_SQLITE, .seeds = 4)
 {
     struct world *world = begin_pruned_branch(story);
     bool has_more = story->seed % 2 == 0;
@@ -430,7 +424,7 @@ static void holder_has_pruned_the_branch(struct story *story)
 }
 
 /* n3 is asked to leave before it knows of its fork. */
-static void owner_reads_the_pruned_branch_before_it_leaves(struct story *story)
+STORY(owner_reads_the_pruned_branch_before_it_leaves, .stores = ON_SQLITE, .seeds = 3)
 {
     struct world *world = begin_pruned_branch(story);
 
@@ -458,7 +452,7 @@ static bool copy_waits_at_n3(struct world *world)
 
 /* n2 has the whole branch, and comes back when "two" has its copy; with even seeds, while "two"
  * waits for that. "one" must not return. */
-static void whole_branch_comes_after_the_pruned_one(struct story *story)
+STORY(whole_branch_comes_after_the_pruned_one, .stores = ON_SQLITE, .seeds = 2)
 {
     struct world *world = begin_pruned_branch(story);
     bool is_early = story->seed % 2 == 0;
@@ -480,7 +474,7 @@ static void whole_branch_comes_after_the_pruned_one(struct story *story)
 }
 
 /* n2 and n3 prune before they meet n1, which has pruned too. They are still new. */
-static void joiners_have_floors(struct story *story)
+STORY(joiners_have_floors, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 3, &(struct world_options){0});
 
@@ -507,7 +501,7 @@ static enum gossip_gap gap_of(struct world *world, unsigned node)
 
 /* n3 writes more than it forgot, all others have pruned that, and n4 has the new branch. That is a
  * split. The others agree once n3 and n4 are removed. */
-static void fork_without_proof(struct story *story)
+STORY(fork_without_proof, .stores = ON_SQLITE, .seeds = 1)
 {
     static const unsigned nodes[] = {0, 1, 2, 3};
     struct world *world = begin(story, 4, 0);
@@ -568,7 +562,7 @@ static void read_id_of_y(struct world *world, unsigned node, char ret_id[2 * GOS
 
 /* n2 forks where n1 has pruned, and joins again before they meet; a renewal must wait until then.
  * Its branch is the longer one, or the shorter. */
-static void fork_of_a_former_key(struct story *story)
+STORY(fork_of_a_former_key, .stores = ON_SQLITE, .seeds = 3)
 {
     struct world *world = begin(story, 2, 0);
     bool is_renewed = story->seed % 3 == 0;
@@ -605,7 +599,7 @@ static void fork_of_a_former_key(struct story *story)
 }
 
 /* n2 forks where n1 has pruned, and is told to leave before they meet. */
-static void forked_node_leaves(struct story *story)
+STORY(forked_node_leaves, .stores = ON_SQLITE, .seeds = 3)
 {
     struct world *world = begin(story, 2, 0);
 
@@ -626,7 +620,7 @@ static void forked_node_leaves(struct story *story)
 }
 
 /* "V" lasts, and "W" has a ttl and the same dot. n2 counts that ttl, and then takes n1's floor. */
-static void ttl_spares_the_other_branch(struct story *story)
+STORY(ttl_spares_the_other_branch, .stores = ON_SQLITE, .seeds = 1)
 {
     struct gossip_publication expiring = story_put_of("W", NULL);
     struct world *world = begin(story, 2, 0);
@@ -649,7 +643,7 @@ static void ttl_spares_the_other_branch(struct story *story)
 
 /* n1 is set back to a time before n3 came, and removes the one member that it knows. n3 finds it
  * within minutes; or is a stranger for long, because the cluster has a new key. */
-static void founder_keeps_its_branch(struct story *story)
+STORY(founder_keeps_its_branch, .stores = ON_SQLITE, .seeds = 2)
 {
     const struct gossip_retention rules = {.size = sizeof(rules), .alone_ms = GOSSIP_ALONE_MS};
     struct world *world = begin(story, 2, 0);
@@ -679,7 +673,7 @@ static void founder_keeps_its_branch(struct story *story)
     end_with(story, "W V");
 }
 
-static void evicts_many_epochs(struct story *story)
+STORY(evicts_many_epochs, .stores = ON_SQLITE, .seeds = 1)
 {
     enum { EPOCHS = 70 };
     struct world *world = story_begin_with(
@@ -710,7 +704,7 @@ static void evicts_many_epochs(struct story *story)
 }
 
 /* An outbox repeats its last request as its first call, while the node still asks its peers. */
-static void once_request_holds_pruning(struct story *story)
+STORY(once_request_holds_pruning, .seeds = 1)
 {
     const struct gossip_publication payment = {
         .size = sizeof(payment), .data = "pay", .data_size = 3, .once = "row-1", .once_size = 5};
@@ -732,7 +726,7 @@ static void once_request_holds_pruning(struct story *story)
 
 /* n1 has one branch of n3, and evicts it. n2 has pruned the other branch past the cut, so it knows
  * no hash there but the one in the eviction. */
-static void eviction_names_other_branch(struct story *story)
+STORY(eviction_names_other_branch, .stores = ON_SQLITE, .seeds = 1)
 {
     static const unsigned nodes[] = {0, 1};
     struct world *world = begin(story, 3, 0);
@@ -761,81 +755,6 @@ static void eviction_names_other_branch(struct story *story)
     assert_true(checker_excuse_apart(world_checker(world), nodes, 2, false));
     assert_true(world_values_agree(world));
     story_end(story);
-}
-
-LONG_STORY(joiners_have_floors, 1)
-LONG_STORY(leaves, 1)
-LONG_STORY(leaves_and_is_evicted, 8)
-LONG_STORY(evicted_below_floors, 1)
-LONG_STORY(cut_above_floor, 2)
-LONG_STORY(value_arrives_after_its_delete, 2)
-
-LONG_STORY(once_request_holds_pruning, 1)
-
-static void test_evicts_many_epochs(void **state)
-{
-    (void)state;
-    story_tell_over(evicts_many_epochs, WORLD_SQLITE, 1);
-}
-
-static void test_fork_below_floor(void **state)
-{
-    (void)state;
-    story_tell_over(fork_below_floor, WORLD_SQLITE, 3);
-}
-
-static void test_holder_has_pruned_the_branch(void **state)
-{
-    (void)state;
-    story_tell_over(holder_has_pruned_the_branch, WORLD_SQLITE, 4);
-}
-
-static void test_whole_branch_comes_after_the_pruned_one(void **state)
-{
-    (void)state;
-    story_tell_over(whole_branch_comes_after_the_pruned_one, WORLD_SQLITE, 2);
-}
-
-static void test_owner_reads_the_pruned_branch_before_it_leaves(void **state)
-{
-    (void)state;
-    story_tell_over(owner_reads_the_pruned_branch_before_it_leaves, WORLD_SQLITE, 3);
-}
-
-static void test_ttl_spares_the_other_branch(void **state)
-{
-    (void)state;
-    story_tell_over(ttl_spares_the_other_branch, WORLD_SQLITE, 1);
-}
-
-static void test_fork_without_proof(void **state)
-{
-    (void)state;
-    story_tell_over(fork_without_proof, WORLD_SQLITE, 1);
-}
-
-static void test_forked_node_leaves(void **state)
-{
-    (void)state;
-    story_tell_over(forked_node_leaves, WORLD_SQLITE, 3);
-}
-
-static void test_fork_of_a_former_key(void **state)
-{
-    (void)state;
-    story_tell_over(fork_of_a_former_key, WORLD_SQLITE, 3);
-}
-
-static void test_founder_keeps_its_branch(void **state)
-{
-    (void)state;
-    story_tell_over(founder_keeps_its_branch, WORLD_SQLITE, 2);
-}
-
-static void test_eviction_names_other_branch(void **state)
-{
-    (void)state;
-    story_tell_over(eviction_names_other_branch, WORLD_SQLITE, 1);
 }
 
 /* n3 is away for four fifths of the limit, and n1 has saved that. */
@@ -877,7 +796,7 @@ static void write_in_vain(struct world *world, uint64_t ms)
 
 /* n3 is back for a while when the disk of n1 is full. n1 still knows that at its next start, when
  * no other node has heard n3 for the whole limit. */
-static void returns_to_full_disk(struct story *story)
+STORY(returns_to_full_disk, .stores = ON_SQLITE)
 {
     struct world *world = begin_without_n3(story);
 
@@ -892,11 +811,10 @@ static void returns_to_full_disk(struct story *story)
     world_start(world, 0);
     end_waiting_for_n3(story);
 }
-STORY_OF_DISKS(returns_to_full_disk)
 
 /* n1 can save nothing at all while n3 is back, and is then made again from its store, as after each
  * save that finds no room. n2 is down, and cannot remind it. */
-static void returns_unsaved(struct story *story)
+STORY(returns_unsaved)
 {
     struct world *world = begin_without_n3(story);
 
@@ -913,11 +831,10 @@ static void returns_unsaved(struct story *story)
     world_start(world, 1);
     end_waiting_for_n3(story);
 }
-STORY(returns_unsaved)
 
 /* The time goes on although n1 finds its disk full again and again, so that it can prune at last.
  */
-static void absent_from_full_disk(struct story *story)
+STORY(absent_from_full_disk)
 {
     struct world *world = begin_without_n3(story);
 
@@ -931,35 +848,12 @@ static void absent_from_full_disk(struct story *story)
     prunes_all(world, 0);
     story_end(story);
 }
-STORY(absent_from_full_disk)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(joiners_have_floors),
-        STORY_TEST(leaves),
-        STORY_TEST(leaves_and_is_evicted),
-        STORY_TEST(evicted_below_floors),
-        STORY_TEST(cut_above_floor),
-        STORY_TEST(value_arrives_after_its_delete),
-        DEAR_STORY_TEST(eviction_that_cuts_nothing_costs_little),
-        DEAR_STORY_TEST(values_come_back_from_a_long_list),
-        STORY_TEST(once_request_holds_pruning),
-        STORY_TEST(evicts_many_epochs),
-        STORY_TEST(fork_below_floor),
-        STORY_TEST(owner_reads_the_pruned_branch_before_it_leaves),
-        STORY_TEST(whole_branch_comes_after_the_pruned_one),
-        STORY_TEST(holder_has_pruned_the_branch),
-        STORY_TEST(ttl_spares_the_other_branch),
-        STORY_TEST(fork_without_proof),
-        STORY_TEST(fork_of_a_former_key),
-        STORY_TEST(forked_node_leaves),
-        STORY_TEST(founder_keeps_its_branch),
-        STORY_TEST(eviction_names_other_branch),
-        STORY_TEST(returns_to_full_disk),
-        STORY_TEST(returns_unsaved),
-        STORY_TEST(absent_from_full_disk),
+        DEAR(test_values_come_back_from_a_long_list, NULL, story_teardown),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

@@ -107,7 +107,7 @@ static void go_back_and_fork(struct world *world, const char *text)
 
 /* A peer that alone holds some of a branch comes when the fork is long since repaired. The
  * owner has started again meanwhile, alone, and knows of nothing that would be left to do. */
-static void holder_comes_late(struct story *story)
+STORY(holder_comes_late, .stores = ON_SQLITE)
 {
     static const char *const soon[] = {"trunk", "first", "mine", NULL};
     static const char *const all[] = {"trunk", "first", "second", "third", "mine", NULL};
@@ -136,7 +136,7 @@ static void holder_comes_late(struct story *story)
 }
 
 /* The same, and the owner has never been away. */
-static void holder_comes_late_to_a_running_owner(struct story *story)
+STORY(holder_comes_late_to_a_running_owner, .stores = ON_SQLITE)
 {
     static const char *const soon[] = {"trunk", "first", "mine", NULL};
     static const char *const all[] = {"trunk", "first", "second", "third", "mine", NULL};
@@ -169,7 +169,7 @@ static bool n1_knows(struct world *world)
 
 /* A peer is asked for its branch when it has nothing of it, takes it in from one that knows of no
  * fork, and hears of the cut from a third: its lists never show the owner what it has by then. */
-static void holder_was_asked_too_early(struct story *story)
+STORY(holder_was_asked_too_early, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "first", "second", "mine", NULL};
     struct world *world = story_begin(story, 4);
@@ -230,12 +230,12 @@ static void forgets(struct story *story, unsigned events)
     story_end(story);
 }
 
-static void owner_forgets_it(struct story *story)
+STORY(owner_forgets_it, .stores = ON_SQLITE)
 {
     forgets(story, 1);
 }
 
-static void owner_forgets_much(struct story *story)
+STORY(owner_forgets_much, .stores = ON_SQLITE)
 {
     forgets(story, 400);
 }
@@ -247,7 +247,7 @@ static bool owner_has_cut(struct world *world)
 
 /* It forgets that it has written again, and the first that it meets was down when it did. The
  * others come a moment later, and tell it. */
-static void owner_meets_the_unknowing_first(struct story *story)
+STORY(owner_meets_the_unknowing_first, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "theirs", "mine", NULL};
     struct world *world = story_begin(story, 4);
@@ -282,7 +282,7 @@ static uint64_t count_runs(struct world *world)
 }
 
 /* More is to be written again than waits at a time, and all of it is at a peer. */
-static void more_than_waits_at_a_time(struct story *story)
+STORY(more_than_waits_at_a_time, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "mine", NULL};
     enum { EVENTS = 4500 };
@@ -313,7 +313,7 @@ static void more_than_waits_at_a_time(struct story *story)
 
 /* The branch at a peer is one run of a MiB, and the link to it carries 100 kB a second and
  * keeps no more than 64 waiting: it is fetched piece by piece, and no piece for ever. */
-static void branch_over_a_slow_link(struct story *story)
+STORY(branch_over_a_slow_link, .stores = ON_SQLITE)
 {
     enum { EVENTS = 16 };
     static const struct virtual_link slow = {
@@ -343,7 +343,7 @@ static void branch_over_a_slow_link(struct story *story)
 }
 
 /* The same where it knows of its fork, but not of what it did about it, and starts alone. */
-static void owner_forgets_it_alone(struct story *story)
+STORY(owner_forgets_it_alone, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "theirs", "mine", NULL};
     struct world *world = story_begin(story, 3);
@@ -371,7 +371,7 @@ static void owner_forgets_it_alone(struct story *story)
 }
 
 /* The same; and the owner has lost all that it ever wrote, also what came before the fork. */
-static void owner_lost_the_trunk(struct story *story)
+STORY(owner_lost_the_trunk, .stores = ON_SQLITE)
 {
     static const char *const soon[] = {"trunk", "first", "mine", NULL};
     static const char *const all[] = {"trunk", "first", "second", "third", "mine", NULL};
@@ -409,7 +409,7 @@ static void owner_lost_the_trunk(struct story *story)
  * that is counted on from a clock that was ahead, and a clock that was set back with the machine.
  * What follows that is its own too, and no sign of another process: it takes it in, and goes on
  * under a new epoch. */
-static void owner_writes_it_again(struct story *story)
+STORY(owner_writes_it_again, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "same", "later", "after", NULL};
     struct world *world = story_begin(story, 3);
@@ -459,7 +459,7 @@ static uint64_t exchanges(struct world *world)
 /* D14: neither of two with one key knows where the other is, but each of their peers hears both,
  * and tells the one that it knows of the other. At least one of them stops at once. When the copy
  * is put away its address is forgotten: all fall quiet, with a datagram each way an exchange. */
-static void clone_is_noticed(struct story *story)
+STORY(clone_is_noticed, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3 + (unsigned)story->seed % 4);
     uint64_t exchanges_before;
@@ -500,7 +500,7 @@ static void clone_is_noticed(struct story *story)
 }
 
 /* What is counted of a fork stays counted where a commit fails and the node is made again. */
-static void counts_stay(struct story *story)
+STORY(counts_stay, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "theirs", "mine", NULL};
     struct world *world = story_begin(story, 2);
@@ -531,7 +531,7 @@ static void counts_stay(struct story *story)
 }
 
 /* What is counted of a fork is counted once it is saved, not when it could not be. */
-static void counts_are_of_commits(struct story *story)
+STORY(counts_are_of_commits, .stores = ON_SQLITE)
 {
     static const char *const all[] = {"trunk", "theirs", "mine", NULL};
     struct world *world = story_begin(story, 2);
@@ -559,7 +559,7 @@ static void counts_are_of_commits(struct story *story)
 }
 
 /* The nodes form a line, and only its far end has the branch that the owner has forgotten. */
-static void holder_is_behind_others(struct story *story)
+STORY(holder_is_behind_others, .stores = ON_SQLITE)
 {
     static const uint8_t large[60000];
     struct world *world = story_begin(story, 4);
@@ -586,29 +586,13 @@ static void holder_is_behind_others(struct story *story)
     story_end(story);
 }
 
-STORY_OF_DISKS(clone_is_noticed)
-STORY_OF_DISKS(counts_are_of_commits)
-STORY_OF_DISKS(counts_stay)
-STORY_OF_DISKS(holder_comes_late)
-STORY_OF_DISKS(holder_comes_late_to_a_running_owner)
-STORY_OF_DISKS(holder_was_asked_too_early)
-STORY_OF_DISKS(owner_lost_the_trunk)
-STORY_OF_DISKS(owner_forgets_it)
-STORY_OF_DISKS(owner_forgets_much)
-STORY_OF_DISKS(more_than_waits_at_a_time)
-STORY_OF_DISKS(owner_forgets_it_alone)
-STORY_OF_DISKS(branch_over_a_slow_link)
-STORY_OF_DISKS(owner_writes_it_again)
-STORY_OF_DISKS(owner_meets_the_unknowing_first)
-STORY_OF_DISKS(holder_is_behind_others)
-
 static bool hides_own_put(struct world *world)
 {
     return strcmp(story_values(world, 0), "old") == 0;
 }
 
 /* The node loses its peers just after the proof. It waits while one of them is a member. */
-static void last_member_writes_its_copies(struct story *story)
+STORY(last_member_writes_its_copies, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 3);
 
@@ -633,30 +617,10 @@ static void last_member_writes_its_copies(struct story *story)
     assert_int_equal(host_count_hidden_writes(world_gossip(world, 0)), 0);
     story_end(story);
 }
-STORY_OF_DISKS(last_member_writes_its_copies)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(last_member_writes_its_copies),
-        STORY_TEST(clone_is_noticed),
-        STORY_TEST(counts_are_of_commits),
-        STORY_TEST(counts_stay),
-        STORY_TEST(holder_comes_late),
-        STORY_TEST(holder_comes_late_to_a_running_owner),
-        STORY_TEST(holder_was_asked_too_early),
-        STORY_TEST(owner_lost_the_trunk),
-        STORY_TEST(owner_forgets_it),
-        STORY_TEST(owner_forgets_much),
-        STORY_TEST(more_than_waits_at_a_time),
-        STORY_TEST(owner_forgets_it_alone),
-        STORY_TEST(branch_over_a_slow_link),
-        STORY_TEST(owner_writes_it_again),
-        STORY_TEST(owner_meets_the_unknowing_first),
-        STORY_TEST(holder_is_behind_others),
-    };
-
     if (argc > 1)
         cmocka_set_test_filter(argv[1]); /* One story: its name, with * and ?. */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

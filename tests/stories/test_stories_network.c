@@ -69,7 +69,7 @@ static struct world *talk_over(struct story *story, const struct virtual_link *l
 }
 
 /* A tenth, a third, half of all datagrams is lost. */
-static void loss(struct story *story)
+STORY(loss)
 {
     static const uint32_t percents[] = {10, 33, 50};
 
@@ -83,7 +83,7 @@ static void loss(struct story *story)
 }
 
 /* For seconds nothing passes. */
-static void bursts_of_loss(struct story *story)
+STORY(bursts_of_loss)
 {
     struct virtual_link link = {
         .latency_ms = 5, .jitter_ms = 35, .burst_ppm = 5 * PERCENT, .burst_ms = 5000};
@@ -93,7 +93,7 @@ static void bursts_of_loss(struct story *story)
 }
 
 /* Of each datagram come up to a hundred copies. None is answered twice. */
-static void copies(struct story *story)
+STORY(copies)
 {
     struct virtual_link once = {.latency_ms = 5, .jitter_ms = 35};
     struct virtual_link often = once;
@@ -111,7 +111,7 @@ static void copies(struct story *story)
 }
 
 /* Half of all datagrams are overtaken by what was sent up to ten seconds later. */
-static void disorder(struct story *story)
+STORY(disorder)
 {
     struct virtual_link link = {
         .latency_ms = 5, .jitter_ms = 35, .reorder_ppm = 50 * PERCENT, .reorder_ms = 10000};
@@ -121,7 +121,7 @@ static void disorder(struct story *story)
 }
 
 /* One in five takes a second, one in ten two, one in twenty three ... */
-static void heavy_tail(struct story *story)
+STORY(heavy_tail)
 {
     struct virtual_link link = {
         .latency_ms = 5, .jitter_ms = 35, .tail_ppm = 20 * PERCENT, .tail_ms = 1000};
@@ -131,7 +131,7 @@ static void heavy_tail(struct story *story)
 }
 
 /* Bits are flipped and bytes overwritten. Whatever was touched is refused, and counted. */
-static void corruption(struct story *story)
+STORY(corruption)
 {
     struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .corrupt_ppm = 30 * PERCENT};
     struct world *world = talk_over(story, &link);
@@ -142,7 +142,7 @@ static void corruption(struct story *story)
 }
 
 /* Datagrams end early, or go on with bytes of somebody else. */
-static void truncation(struct story *story)
+STORY(truncation)
 {
     struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .truncate_ppm = 30 * PERCENT};
     struct world *world = talk_over(story, &link);
@@ -153,7 +153,7 @@ static void truncation(struct story *story)
 }
 
 /* One is cut off from four. Both sides go on. */
-static void one_against_four(struct story *story)
+STORY(one_against_four)
 {
     struct world *world = story_begin(story, 5);
 
@@ -168,7 +168,7 @@ static void one_against_four(struct story *story)
 }
 
 /* Three parts of two each. */
-static void thirds(struct story *story)
+STORY(thirds)
 {
     struct world *world = story_begin(story, 6);
 
@@ -185,7 +185,7 @@ static void thirds(struct story *story)
 }
 
 /* Where the network is split changes all the time. */
-static void rotating_split(struct story *story)
+STORY(rotating_split)
 {
     struct world *world = story_begin(story, 5);
 
@@ -199,7 +199,7 @@ static void rotating_split(struct story *story)
 }
 
 /* n1 is not heard by n2. It is by n3, and n3 by n2. */
-static void one_way_cut(struct story *story)
+STORY(one_way_cut)
 {
     struct world *world = story_begin(story, 3);
 
@@ -211,7 +211,7 @@ static void one_way_cut(struct story *story)
 }
 
 /* All talk to n1, and nobody else to anybody. */
-static void hub(struct story *story)
+STORY(hub)
 {
     struct world *world = story_begin(story, 5);
 
@@ -226,7 +226,7 @@ static void hub(struct story *story)
 
 /* Each hears only the one before it. An address is proven by an answer, so in such a ring
  * nobody is: what holds is that nothing false comes of it, and that it is over when it is over. */
-static void ring_of_one_way_links(struct story *story)
+STORY(ring_of_one_way_links)
 {
     struct world *world = story_begin(story, 4);
 
@@ -244,7 +244,7 @@ static void ring_of_one_way_links(struct story *story)
 }
 
 /* One node after another is clogged, and then each is free again in another order. */
-static void clogged_one_by_one(struct story *story)
+STORY(clogged_one_by_one)
 {
     static const unsigned order[] = {2, 0, 3, 1};
     struct world *world = story_begin(story, 4);
@@ -267,7 +267,7 @@ static void clogged_one_by_one(struct story *story)
 }
 
 /* Every link is up for a second and down for a second. Nothing piles up. */
-static void flapping(struct story *story)
+STORY(flapping)
 {
     struct virtual_link link = {
         .latency_ms = 5, .jitter_ms = 35, .flap_up_ms = 1000, .flap_down_ms = 1000};
@@ -295,7 +295,7 @@ static uint16_t port_of(struct world *world, unsigned node, unsigned other)
 
 /* One after another is started again at another address. It says hello from there, and the
  * others follow. */
-static void moves(struct story *story)
+STORY(moves)
 {
     struct world *world = story_begin(story, 3);
 
@@ -317,7 +317,7 @@ static void moves(struct story *story)
 
 /* A router forgets, and a running node is seen at another address from then on. It does not
  * know; the others prove the new address and follow. */
-static void address_changes_unnoticed(struct story *story)
+STORY(address_changes_unnoticed)
 {
     struct world *world = story_begin(story, 3);
 
@@ -353,7 +353,7 @@ static uint64_t last_stamp(struct world *world, unsigned node)
 
 /* The wall clock of n1 jumps while it runs, and again while it is down. Its events go on by
  * one, its stamps never back, and its timers do not care. */
-static void wall_clock_jumps(struct story *story)
+STORY(wall_clock_jumps)
 {
     static const int64_t jumps[] = {-STORY_HOUR_MS, -YEAR_MS, -BEGAN_MS, YEAR_MS};
 
@@ -383,7 +383,7 @@ static void wall_clock_jumps(struct story *story)
 
 /* The wall clocks are apart. What was seen is before what was written after it, nothing is
  * refused, and who hears from the future does not follow it there. */
-static void skewed_clocks(struct story *story)
+STORY(skewed_clocks)
 {
     static const int64_t skews[] = {500, 10000, STORY_HOUR_MS};
 
@@ -416,7 +416,7 @@ static void skewed_clocks(struct story *story)
 
 /* A wall clock at 0, and at ends of what numbers can tell. Events are as good as any, and the
  * stamps of the others stay where they are. */
-static void absurd_clocks(struct story *story)
+STORY(absurd_clocks)
 {
     static const int64_t skews[] = {-BEGAN_MS - STORY_MINUTE_MS, (INT64_C(1) << 48) - BEGAN_MS,
                                     INT64_MAX - BEGAN_MS - STORY_HOUR_MS};
@@ -447,7 +447,7 @@ static void absurd_clocks(struct story *story)
 /* A wall clock that was eight hours ahead is put right while the node runs, or while it is
  * down. From then on its events bear the right time, at every node, though their stamps count on;
  * the node tells how far those are ahead, until the clock has come there. */
-static void clock_that_was_ahead(struct story *story)
+STORY(clock_that_was_ahead)
 {
     for (unsigned i = 0; i < 2; i++) {
         struct world *world = story_begin(story, 2);
@@ -493,7 +493,7 @@ static bool count_said(void *context, unsigned from, unsigned to,
 
 /* D20: a process stands still for a minute, and so does its clock's use. Then it catches up
  * once; no timer makes up for what it has missed. */
-static void pause_of_a_minute(struct story *story)
+STORY(pause_of_a_minute)
 {
     struct world *world = story_begin(story, 3);
     struct said said = {.from = 0};
@@ -514,7 +514,7 @@ static void pause_of_a_minute(struct story *story)
 }
 
 /* A node comes back after more than a year. It is welcome, and so is what it has. */
-static void year_away(struct story *story)
+STORY(year_away)
 {
     struct world *world = story_begin(story, 3);
 
@@ -688,7 +688,7 @@ static void tell_rounds(struct world *world, uint64_t count, unsigned rounds, ui
 }
 
 /* Seqs, deliveries, boots and boxes go past 2^32, with all that is kept, sent and shown. */
-static void past_32_bits(struct story *story)
+STORY(past_32_bits)
 {
     const uint64_t count = (UINT64_C(1) << 32) - OLD_LEFT;
     struct world *world = begin_old(story, count);
@@ -723,7 +723,7 @@ static void past_32_bits(struct story *story)
 }
 
 /* An author ends where its counter does: it is told so, and all hold what it has written. */
-static void counter_ends(struct story *story)
+STORY(counter_ends)
 {
     const uint64_t count = GOSSIP_COUNTER_MAX - OLD_LEFT;
     struct world *world = begin_old(story, count);
@@ -750,61 +750,7 @@ static void counter_ends(struct story *story)
     story_end(story);
 }
 
-STORY(loss)
-STORY(bursts_of_loss)
-STORY(copies)
-STORY(disorder)
-STORY(heavy_tail)
-STORY(corruption)
-STORY(truncation)
-STORY(one_against_four)
-STORY(thirds)
-STORY(rotating_split)
-STORY(one_way_cut)
-STORY(hub)
-STORY(ring_of_one_way_links)
-STORY(clogged_one_by_one)
-STORY(flapping)
-STORY(moves)
-STORY(address_changes_unnoticed)
-STORY(wall_clock_jumps)
-STORY(skewed_clocks)
-STORY(absurd_clocks)
-STORY(clock_that_was_ahead)
-STORY(pause_of_a_minute)
-STORY(year_away)
-STORY(past_32_bits)
-STORY(counter_ends)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(loss),
-        STORY_TEST(bursts_of_loss),
-        STORY_TEST(copies),
-        STORY_TEST(disorder),
-        STORY_TEST(heavy_tail),
-        STORY_TEST(corruption),
-        STORY_TEST(truncation),
-        STORY_TEST(one_against_four),
-        STORY_TEST(thirds),
-        STORY_TEST(rotating_split),
-        STORY_TEST(one_way_cut),
-        STORY_TEST(hub),
-        STORY_TEST(ring_of_one_way_links),
-        STORY_TEST(clogged_one_by_one),
-        STORY_TEST(flapping),
-        STORY_TEST(moves),
-        STORY_TEST(address_changes_unnoticed),
-        STORY_TEST(wall_clock_jumps),
-        STORY_TEST(skewed_clocks),
-        STORY_TEST(absurd_clocks),
-        STORY_TEST(clock_that_was_ahead),
-        STORY_TEST(pause_of_a_minute),
-        STORY_TEST(year_away),
-        STORY_TEST(past_32_bits),
-        STORY_TEST(counter_ends),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

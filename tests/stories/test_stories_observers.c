@@ -80,7 +80,7 @@ static void assert_file_is_read(struct world *world)
 
 /* It follows, also past checkpoints and with those who name each other; its clock is in its file;
  * it writes nothing and shows nothing. */
-static void follows(struct story *story)
+STORY(follows)
 {
     struct world *world = begin(story);
     struct gossip *observer = world_gossip(world, OBSERVER);
@@ -127,7 +127,7 @@ static void follows(struct story *story)
 }
 
 /* It goes on from its file, and asks for nothing it had; also where only power failed. */
-static void goes_on_after_a_restart(struct story *story)
+STORY(goes_on_after_a_restart)
 {
     struct world *world = begin(story);
 
@@ -174,7 +174,7 @@ static void power_fails_at(struct story *story, uint64_t operation, enum virtual
     story_end(story);
 }
 
-static void power_fails(struct story *story)
+STORY(power_fails, .stores = IN_MEMORY)
 {
     for (enum virtual_damage damage = VIRTUAL_DAMAGE_NONE; damage < VIRTUAL_DAMAGES; damage++) {
         for (uint64_t operation = 1; operation <= 12; operation++)
@@ -183,7 +183,7 @@ static void power_fails(struct story *story)
 }
 
 /* Its disk is full for a while: it neither moves nor dies, and then goes on. */
-static void disk_is_full(struct story *story)
+STORY(disk_is_full)
 {
     struct world *world = begin(story);
 
@@ -203,7 +203,7 @@ static void disk_is_full(struct story *story)
 
 /* Whoever can reach nobody but an observer gets nothing from it, and goes on as soon as somebody
  * else is there. */
-static void serves_nobody(struct story *story)
+STORY(serves_nobody)
 {
     struct world *world = begin(story);
 
@@ -228,7 +228,7 @@ static void serves_nobody(struct story *story)
 
 /* An author forks behind what the observer has delivered: its clock follows the cut, in its file
  * too, and the observer is in step with whoever holds the events. */
-static void follows_a_cut(struct story *story)
+STORY(follows_a_cut, .stores = ON_SQLITE)
 {
     struct world *world = begin(story);
     uint64_t before;
@@ -263,19 +263,7 @@ static void follows_a_cut(struct story *story)
     story_end(story);
 }
 
-STORY(follows)
-STORY(goes_on_after_a_restart)
-STORY_OF_MEMORY(power_fails)
-STORY(disk_is_full)
-STORY(serves_nobody)
-STORY_OF_DISKS(follows_a_cut)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(follows),      STORY_TEST(goes_on_after_a_restart), STORY_TEST(power_fails),
-        STORY_TEST(disk_is_full), STORY_TEST(serves_nobody),           STORY_TEST(follows_a_cut),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -21,13 +21,6 @@ enum { MIB = 1 << 20, ABSENT = STORY_HOUR_MS, LARGE = 20000 };
 
 static const char filler[LARGE];
 
-#define ROOM_STORY(name)                                                                           \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_over(name, WORLD_SQLITE, 1);                                                    \
-    }
-
 static struct world *begin_spare(struct story *story, unsigned nodes, uint64_t limit,
                                  uint64_t spare)
 {
@@ -95,7 +88,7 @@ static void end_in_step(struct story *story)
     story_end(story);
 }
 
-static void restored_writer_rejoins(struct story *story)
+STORY(restored_writer_rejoins, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 2, 4 * MIB);
 
@@ -109,10 +102,9 @@ static void restored_writer_rejoins(struct story *story)
     world_start(world, 0);
     end_in_step(story);
 }
-ROOM_STORY(restored_writer_rejoins)
 
 /* The events of n3 need no floor, and fill n1 before it has seen one. */
-static void restored_writer_looks_at_the_floor_first(struct story *story)
+STORY(restored_writer_looks_at_the_floor_first, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin(story, 3, 4 * MIB);
 
@@ -137,10 +129,9 @@ static void restored_writer_looks_at_the_floor_first(struct story *story)
     world_start(world, 0);
     end_in_step(story);
 }
-ROOM_STORY(restored_writer_looks_at_the_floor_first)
 
 /* The values would not fit twice. n1 writes on while n3 takes the floor. */
-static void floor_needs_room_for_changes(struct story *story)
+STORY(floor_needs_room_for_changes, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin(story, 3, 4 * MIB);
 
@@ -158,7 +149,6 @@ static void floor_needs_room_for_changes(struct story *story)
     assert_true(world_gossip(world, 2)->node->floor.marks.taken > 0);
     end_in_step(story);
 }
-ROOM_STORY(floor_needs_room_for_changes)
 
 static void write_until_full(struct world *world, unsigned node)
 {
@@ -194,16 +184,15 @@ static void end_jam(struct story *story)
     end_in_step(story);
 }
 
-static void full_disks_exchange(struct story *story)
+STORY(full_disks_exchange, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     for (unsigned nodes = 2; nodes <= 4; nodes += 2) {
         world_heal(begin_full(story, nodes, nodes));
         end_jam(story);
     }
 }
-ROOM_STORY(full_disks_exchange)
 
-static void full_disks_in_a_line(struct story *story)
+STORY(full_disks_in_a_line, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin_full(story, 4, 4);
 
@@ -211,10 +200,9 @@ static void full_disks_in_a_line(struct story *story)
         story_link(world, i - 1, i);
     end_jam(story);
 }
-ROOM_STORY(full_disks_in_a_line)
 
 /* n3 keeps all events, or is switched off. It waits for nobody, so it misses none. */
-static void full_disks_wait_for_others(struct story *story)
+STORY(full_disks_wait_for_others, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     for (unsigned is_off = 0; is_off < 2; is_off++) {
         struct world *world = begin_full(story, 3, 2 + is_off);
@@ -232,9 +220,8 @@ static void full_disks_wait_for_others(struct story *story)
         end_in_step(story);
     }
 }
-ROOM_STORY(full_disks_wait_for_others)
 
-static void full_node_admits_a_stranger(struct story *story)
+STORY(full_node_admits_a_stranger, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 1, 0);
     unsigned stranger;
@@ -255,7 +242,6 @@ static void full_node_admits_a_stranger(struct story *story)
     world_fill_disk(world, 0, UINT64_MAX);
     end_in_step(story);
 }
-ROOM_STORY(full_node_admits_a_stranger)
 
 /* Asserts that forks take about as much room as so many large events. Lists take a little, and
  * a copy may wait for its list. */
@@ -274,7 +260,7 @@ static bool has_dropped_branch(struct world *world, unsigned node)
 
 /* n1 mends its fork, and drops its branch. Only n3, which is absent, has the end of the other
  * branch. */
-static void branch_of_an_absent_member_is_written_again(struct story *story)
+STORY(branch_of_an_absent_member_is_written_again, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 3, 4 * MIB);
 
@@ -301,11 +287,10 @@ static void branch_of_an_absent_member_is_written_again(struct story *story)
     assert_string_equal(story_values(world, 1), "rare");
     end_in_step(story);
 }
-ROOM_STORY(branch_of_an_absent_member_is_written_again)
 
 /* n1 has dropped its own branch and restarted when it gets the other one. It still knows that the
  * put of n3 is older than its own branch, and so has replaced the put of the other. */
-static void dropped_branch_still_tells_what_was_replaced(struct story *story)
+STORY(dropped_branch_still_tells_what_was_replaced, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 3, 4 * MIB);
 
@@ -335,10 +320,9 @@ static void dropped_branch_still_tells_what_was_replaced(struct story *story)
     assert_string_equal(story_values(world, 1), "present");
     end_in_step(story);
 }
-ROOM_STORY(dropped_branch_still_tells_what_was_replaced)
 
 /* Each branch takes half of the store. */
-static void forks_wear_no_limit_out(struct story *story)
+STORY(forks_wear_no_limit_out, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     enum { FORKS = 8, EVENTS = 55 };
     struct world *world = begin(story, 2, 4 * MIB);
@@ -360,10 +344,9 @@ static void forks_wear_no_limit_out(struct story *story)
     checker_reissues(world_checker(world), (unsigned[]){0, 1}, 2);
     end_in_step(story);
 }
-ROOM_STORY(forks_wear_no_limit_out)
 
 /* n2 has pruned the fork, so n1 must copy its whole branch before it takes the floor. */
-static void owner_borrows_room_for_its_copies(struct story *story)
+STORY(owner_borrows_room_for_its_copies, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     for (uint64_t spare = 0; spare <= 8 * MIB; spare += 8 * MIB) {
         struct world *world = begin_spare(story, 2, 4 * MIB, spare);
@@ -391,10 +374,9 @@ static void owner_borrows_room_for_its_copies(struct story *story)
         end_in_step(story);
     }
 }
-ROOM_STORY(owner_borrows_room_for_its_copies)
 
 /* The copy of the delete spares 70 later puts, and the value of the other branch too. */
-static void copy_keeps_its_key_beside_many_puts(struct story *story)
+STORY(copy_keeps_its_key_beside_many_puts, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 2, 4 * MIB);
 
@@ -410,7 +392,6 @@ static void copy_keeps_its_key_beside_many_puts(struct story *story)
     assert_string_equal(story_values(world, 1), "apart pruned");
     end_in_step(story);
 }
-ROOM_STORY(copy_keeps_its_key_beside_many_puts)
 
 enum author_end { AUTHOR_RETURNS, AUTHOR_IS_REMOVED, AUTHOR_IS_EVICTED, AUTHOR_ENDS };
 
@@ -451,14 +432,13 @@ static void wait_for_author(struct story *story, enum author_end end)
     story_end(story);
 }
 
-static void contested_events_wait_for_their_author(struct story *story)
+STORY(contested_events_wait_for_their_author, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     for (enum author_end end = 0; end < AUTHOR_ENDS; end++)
         wait_for_author(story, end);
 }
-ROOM_STORY(contested_events_wait_for_their_author)
 
-static void hot_key_fills_no_lone_node(struct story *story)
+STORY(hot_key_fills_no_lone_node, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     enum { RENEWED, MEMBER_PRESENT, NO_TTL, NOT_REPLACED, CASES };
 
@@ -477,7 +457,6 @@ static void hot_key_fills_no_lone_node(struct story *story)
         end_in_step(story);
     }
 }
-ROOM_STORY(hot_key_fills_no_lone_node)
 
 /* One batch, so that the values share their links. */
 static void change_values(struct world *world, unsigned first, unsigned last, const char *text)
@@ -504,7 +483,7 @@ static bool has_swept(struct world *world)
 }
 
 /* Small values take more room below the floor than above it. */
-static void pruning_gets_past_small_values(struct story *story)
+STORY(pruning_gets_past_small_values, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     struct world *world = story_begin_with(
         story, 1, &(struct world_options){.store_max = 4 * MIB, .unchecked = true});
@@ -517,7 +496,6 @@ static void pruning_gets_past_small_values(struct story *story)
     write_events(world, 3 * MIB);
     story_end(story);
 }
-ROOM_STORY(pruning_gets_past_small_values)
 
 struct salvage {
     struct virtual_disk *disk;
@@ -588,7 +566,7 @@ static void recover_copies(struct world_node *node)
 }
 
 /* The power fails again and again while a patch is applied. */
-static void patch_survives_crashes(struct story *story)
+STORY(patch_survives_crashes, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin(story, 3, 0);
     unsigned crashes = 0;
@@ -618,11 +596,10 @@ static void patch_survives_crashes(struct story *story)
                      world_gossip(world, 0)->node->floor.marks.sum);
     end_in_step(story);
 }
-ROOM_STORY(patch_survives_crashes)
 
 /* n2 replaces a value, and fills n1 with events or with values. n3 has none of them when it evicts
  * n2, so all are taken back. */
-static void eviction_frees_the_room(struct story *story)
+STORY(eviction_frees_the_room, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     for (unsigned has_keys = 0; has_keys < 2; has_keys++) {
         struct world *world = begin(story, 3, 4 * MIB);
@@ -649,7 +626,6 @@ static void eviction_frees_the_room(struct story *story)
         story_end(story);
     }
 }
-ROOM_STORY(eviction_frees_the_room)
 
 /* n2 has pruned the puts of n1 when n3 and n4 find the fork. It has room, and prunes no more. */
 static struct world *begin_buried(struct story *story)
@@ -677,7 +653,7 @@ static struct world *begin_buried(struct story *story)
 }
 
 /* n1 finds its values in the floor of n2, and writes them again. */
-static void contested_values_go_after_their_copies(struct story *story)
+STORY(contested_values_go_after_their_copies, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
     struct world *world = begin_buried(story);
 
@@ -690,9 +666,8 @@ static void contested_values_go_after_their_copies(struct story *story)
     assert_forks(world, 1, 0);
     end_in_step(story);
 }
-ROOM_STORY(contested_values_go_after_their_copies)
 
-static void contested_values_are_weighed(struct story *story)
+STORY(contested_values_are_weighed, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin_buried(story);
     uint64_t purged_at = world_gossip(world, 1)->room.garbage.purged_at;
@@ -705,10 +680,9 @@ static void contested_values_are_weighed(struct story *story)
     assert_forks(world, 1, 0);
     story_end(story);
 }
-ROOM_STORY(contested_values_are_weighed)
 
 /* One large event makes the log longer than its share, while the database is still small. */
-static void long_log_is_cut(struct story *story)
+STORY(long_log_is_cut, .stores = ON_SQLITE, .seeds = 1)
 {
     static const char huge[GOSSIP_PAYLOAD_MAX];
     struct world *world = story_begin_with(
@@ -722,32 +696,8 @@ static void long_log_is_cut(struct story *story)
     assert_true(virtual_disk_size(world_disk(world, 0), "node.db-wal") <= MIB);
     story_end(story);
 }
-ROOM_STORY(long_log_is_cut)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(restored_writer_rejoins),
-        DEAR_STORY_TEST(restored_writer_looks_at_the_floor_first),
-        DEAR_STORY_TEST(floor_needs_room_for_changes),
-        DEAR_STORY_TEST(full_disks_exchange),
-        DEAR_STORY_TEST(full_disks_in_a_line),
-        DEAR_STORY_TEST(full_disks_wait_for_others),
-        STORY_TEST(full_node_admits_a_stranger),
-        STORY_TEST(branch_of_an_absent_member_is_written_again),
-        STORY_TEST(dropped_branch_still_tells_what_was_replaced),
-        DEAR_STORY_TEST(forks_wear_no_limit_out),
-        DEAR_STORY_TEST(owner_borrows_room_for_its_copies),
-        DEAR_STORY_TEST(contested_events_wait_for_their_author),
-        DEAR_STORY_TEST(hot_key_fills_no_lone_node),
-        DEAR_STORY_TEST(pruning_gets_past_small_values),
-        DEAR_STORY_TEST(patch_survives_crashes),
-        DEAR_STORY_TEST(eviction_frees_the_room),
-        STORY_TEST(contested_values_are_weighed),
-        DEAR_STORY_TEST(contested_values_go_after_their_copies),
-        STORY_TEST(copy_keeps_its_key_beside_many_puts),
-        STORY_TEST(long_log_is_cut),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -115,7 +115,7 @@ static struct world *begin_with_value(struct story *story, unsigned nodes, const
 /* ---- Scenarios. ---- */
 
 /* The add stays, though the remove is newer. A gets the add first, B the remove. */
-static void add_against_remove(struct story *story)
+STORY(add_against_remove)
 {
     struct world *world = begin_with_value(story, 2, "one");
 
@@ -131,10 +131,9 @@ static void add_against_remove(struct story *story)
                             "- two");
     story_end(story);
 }
-STORY(add_against_remove)
 
 /* Both values stay, all nodes agree which is the newest, and a union replaces both. */
-static void two_devices(struct story *story)
+STORY(two_devices)
 {
     struct world *world = story_begin(story, 3);
     unsigned phone = story->seed % 2;
@@ -153,10 +152,9 @@ static void two_devices(struct story *story)
     assert_everywhere(world, "laptop,phone");
     story_end(story);
 }
-STORY(two_devices)
 
 /* The customer A cancels while the restaurant B prepares. */
-static void order_states(struct story *story)
+STORY(order_states)
 {
     struct world *world = begin_with_value(story, 2, "placed");
 
@@ -177,7 +175,6 @@ static void order_states(struct story *story)
     }
     story_end(story);
 }
-STORY(order_states)
 
 enum { CAUGHT_MAX = 8 };
 
@@ -204,7 +201,7 @@ static bool catch_datagram(void *context, unsigned from, unsigned to,
 }
 
 /* Three versions reach C in each of the six orders. Book waits for Pen, which it replaces. */
-static void three_versions(struct story *story)
+STORY(three_versions, .seeds = 4)
 {
     enum { PEN, BOOK, LAMP, VERSIONS };
     static const char *const names[VERSIONS] = {"Pen", "Book", "Lamp"};
@@ -247,10 +244,9 @@ static void three_versions(struct story *story)
         story_end(story);
     }
 }
-LONG_STORY(three_versions, 4)
 
 /* Of two puts at one node the second stays, also if they share a commit. */
-static void put_twice(struct story *story)
+STORY(put_twice)
 {
     struct world *world = begin_with_value(story, 2, "first");
     struct gossip_publication third = writing(KEY, "third", NULL);
@@ -264,10 +260,9 @@ static void put_twice(struct story *story)
     assert_everywhere(world, "fourth");
     story_end(story);
 }
-STORY(put_twice)
 
 /* The item comes back neither from a node that still shows it, nor after a restart. */
-static void stays_removed(struct story *story)
+STORY(stays_removed)
 {
     struct world *world = begin_with_value(story, 2, "pen");
     char *shown = read_context(world, B);
@@ -285,10 +280,9 @@ static void stays_removed(struct story *story)
     assert_everywhere(world, "");
     story_end(story);
 }
-STORY(stays_removed)
 
 /* B reads the old value until the network has healed. */
-static void read_apart(struct story *story)
+STORY(read_apart)
 {
     struct world *world = begin_with_value(story, 2, "5");
 
@@ -301,10 +295,9 @@ static void read_apart(struct story *story)
     assert_everywhere(world, "10");
     story_end(story);
 }
-STORY(read_apart)
 
 /* Each editor reads the version before, and replaces it. */
-static void fifty_one_editors(struct story *story)
+STORY(fifty_one_editors, .seeds = 1, .is_dear = true)
 {
     enum { EDITORS = 51 };
     struct world *world = story_begin_with(story, EDITORS, &(struct world_options){0});
@@ -329,7 +322,6 @@ static void fifty_one_editors(struct story *story)
             assert_int_equal(story_relation(world, i, i, 1, j, 1), GOSSIP_BEFORE);
     story_end(story);
 }
-LONG_STORY(fifty_one_editors, 1)
 
 /* ---- Two users. ---- */
 
@@ -369,8 +361,17 @@ static struct {
     unsigned apart;
 } bob_wrote;
 
-/* Ann and Bob read one value, and both write. Neither replaces what the other has written. */
-static void two_users(struct story *story)
+static void judge_two_users(void)
+{
+    print_message("one node: %u runs; the other value was there: %u, was not: %u\n",
+                  bob_wrote.same_node, bob_wrote.held, bob_wrote.apart);
+    if (has_all_seeds())
+        assert_true(bob_wrote.same_node >= 100 && bob_wrote.held >= 100 && bob_wrote.apart >= 100);
+}
+
+/* Ann and Bob read one value, and both write. Neither replaces what the other has written. Over
+ * each of two stores, with other lots. */
+STORY(two_users, .seeds = 500, .then = judge_two_users)
 {
     struct splitmix lots = {2 * story->seed + story->store};
     struct world *world = begin_with_value(story, 2 + story->seed % 2, "milk");
@@ -397,16 +398,6 @@ static void two_users(struct story *story)
     story_end(story);
 }
 
-static void test_two_users(void **state)
-{
-    (void)state;
-    story_tell_seeds(two_users, 500); /* Over each of two stores, with other lots. */
-    print_message("one node: %u runs; the other value was there: %u, was not: %u\n",
-                  bob_wrote.same_node, bob_wrote.held, bob_wrote.apart);
-    if (has_all_seeds())
-        assert_true(bob_wrote.same_node >= 100 && bob_wrote.held >= 100 && bob_wrote.apart >= 100);
-}
-
 /* ---- What a writer had seen. ---- */
 
 /* Asks for an event whose writer has seen what the node's program was shown so far. */
@@ -423,9 +414,15 @@ static void edit(struct world *world, unsigned node, const char *text)
 
 static unsigned overtaken; /* Runs in which A held the edit of B when it wrote. */
 
+static void judge_seen_at_restart(void)
+{
+    if (has_all_seeds())
+        assert_true(overtaken >= STORY_SEEDS);
+}
+
 /* B edits while A is down. A's user edits right after the start, and mostly A gets B's edit before
  * it writes. An event without a cursor, asked for at the same time, tells whether it did. */
-static void seen_at_restart(struct story *story)
+STORY(seen_at_restart, .then = judge_seen_at_restart)
 {
     struct world *world = story_begin(story, 2);
 
@@ -445,17 +442,9 @@ static void seen_at_restart(struct story *story)
     story_end(story);
 }
 
-static void test_seen_at_restart(void **state)
-{
-    (void)state;
-    story_tell(seen_at_restart);
-    if (has_all_seeds())
-        assert_true(overtaken >= STORY_SEEDS);
-}
-
 /* B's edit arrives in the same gossip_run() that writes two edits of A. They come after B's
  * earlier edits, which A's program was shown, and are concurrent with this one. */
-static void seen_in_batch(struct story *story)
+STORY(seen_in_batch)
 {
     struct world *world = story_begin(story, 2);
 
@@ -480,7 +469,6 @@ static void seen_in_batch(struct story *story)
     }
     story_end(story);
 }
-STORY(seen_in_batch)
 
 /* ---- A counter. ---- */
 
@@ -536,7 +524,7 @@ static void open_shop(struct world *world, unsigned shop)
 }
 
 /* Stock as one key a node: ten shops sell and refill through cuts and crashes. */
-static void stock_counter(struct story *story)
+STORY(stock_counter, .seeds = 3, .is_dear = true)
 {
     struct splitmix lots = {2 * story->seed + story->store};
     struct world *world = story_begin(story, SHOPS);
@@ -570,18 +558,8 @@ static void stock_counter(struct story *story)
         assert_int_equal(sum(world, i, "stock/"), stock);
     story_end(story);
 }
-LONG_STORY(stock_counter, 3)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(add_against_remove), STORY_TEST(two_devices),
-        STORY_TEST(order_states),       STORY_TEST(three_versions),
-        STORY_TEST(put_twice),          STORY_TEST(stays_removed),
-        STORY_TEST(read_apart),         DEAR_STORY_TEST(fifty_one_editors),
-        STORY_TEST(two_users),          STORY_TEST(seen_at_restart),
-        STORY_TEST(seen_in_batch),      DEAR_STORY_TEST(stock_counter),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

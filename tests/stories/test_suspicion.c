@@ -56,7 +56,7 @@ static bool is_indirect(struct world *world, unsigned node, unsigned other)
 }
 
 /* For an hour two do not hear each other, and nobody is called silent; then one of them goes. */
-static void only_the_way_is_gone(struct story *story)
+STORY(only_the_way_is_gone, .stores = IN_MEMORY)
 {
     struct world *world = begin(story);
 
@@ -84,7 +84,7 @@ static bool is_known_to_all(struct world *world)
 }
 
 /* One that has gone is called silent by all within seconds, while events are written. */
-static void one_has_gone(struct story *story)
+STORY(one_has_gone, .stores = IN_MEMORY)
 {
     struct world *world = begin(story);
     uint64_t gone_ms;
@@ -121,7 +121,7 @@ static bool pass(void *context, unsigned from, unsigned to, const struct gossip_
 
 /* A peer leaves two exchanges without an answer, and answers the third at once: nobody is asked
  * about it. If it answers none, others are asked. */
-static void answers_at_last(struct story *story)
+STORY(answers_at_last, .stores = IN_MEMORY)
 {
     struct world *world = begin(story);
 
@@ -139,7 +139,7 @@ static void answers_at_last(struct story *story)
 }
 
 /* As behind a NAT, only the way stays open that is used often: from the node before, by key. */
-static void only_its_watcher_hears_it(struct story *story)
+STORY(only_its_watcher_hears_it, .seeds = 2)
 {
     struct world *world = story_begin(story, MANY);
     unsigned first = 0;
@@ -168,7 +168,7 @@ static void only_its_watcher_hears_it(struct story *story)
 }
 
 /* n1 is the hub of many, and reaches n3 only by n2. n3 is back, and five others stay absent. */
-static void hub_asks_who_has_news(struct story *story)
+STORY(hub_asks_who_has_news, .seeds = 3)
 {
     struct world *world =
         story_begin_with(story, MANY, &(struct world_options){.absent_ms = 2 * STORY_MINUTE_MS});
@@ -194,19 +194,7 @@ static void hub_asks_who_has_news(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(only_its_watcher_hears_it, 2)
-LONG_STORY(hub_asks_who_has_news, 3)
-STORY_OF_MEMORY(only_the_way_is_gone)
-STORY_OF_MEMORY(one_has_gone)
-STORY_OF_MEMORY(answers_at_last)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(only_the_way_is_gone),  STORY_TEST(only_its_watcher_hears_it),
-        STORY_TEST(hub_asks_who_has_news), STORY_TEST(one_has_gone),
-        STORY_TEST(answers_at_last),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -55,7 +55,7 @@ static void run_without_alarm(struct world *world, unsigned seconds)
     }
 }
 
-static void copy_out_of_earshot_is_named(struct story *story)
+STORY(copy_out_of_earshot_is_named, .stores = ON_SQLITE)
 {
     struct world *world = story_begin(story, 2);
     unsigned copy;
@@ -103,7 +103,7 @@ static bool record_hello(void *context, unsigned from, unsigned to,
 }
 
 /* The hellos of earlier boots come again, from the shop's address and from another. */
-static void restarts_and_replays_are_no_copy(struct story *story)
+STORY(restarts_and_replays_are_no_copy, .seeds = 4)
 {
     static struct recording recording;
     struct world *world = story_begin(story, 3);
@@ -131,7 +131,7 @@ static void restarts_and_replays_are_no_copy(struct story *story)
     story_end(story);
 }
 
-static void closed_shop_and_slow_link_are_not_stuck(struct story *story)
+STORY(closed_shop_and_slow_link_are_not_stuck, .seeds = 8)
 {
     struct world *world = story_begin(story, 2);
 
@@ -182,7 +182,7 @@ static void set_line(struct world *world, uint32_t latency_ms, uint32_t loss_ppm
 }
 
 /* On a slow link a peer seems alive for longer than it may leave exchanges unanswered. */
-static void end_of_an_outage_is_no_alarm(struct story *story)
+STORY(end_of_an_outage_is_no_alarm, .seeds = 12)
 {
     uint32_t latency_ms = 200 * (1 + (uint32_t)story->seed % 6);
     struct world *world = story_begin(story, 2);
@@ -199,7 +199,7 @@ static void end_of_an_outage_is_no_alarm(struct story *story)
 }
 
 /* The shop writes twice what its line carries, and the queue is short or very long. */
-static void overloaded_line_is_no_copy(struct story *story)
+STORY(overloaded_line_is_no_copy, .seeds = 8)
 {
     static const uint8_t payload[4000];
     struct world *world = story_begin(story, 2 + (unsigned)story->seed % 2 * 3);
@@ -219,7 +219,7 @@ static void overloaded_line_is_no_copy(struct story *story)
 }
 
 /* The router forgets the shop's port in each pause, and then gives it another. */
-static void forgetful_nat_is_no_copy(struct story *story)
+STORY(forgetful_nat_is_no_copy, .seeds = 4)
 {
     struct world *world = story_begin(story, 2);
 
@@ -231,7 +231,7 @@ static void forgetful_nat_is_no_copy(struct story *story)
     story_end(story);
 }
 
-static void one_way_is_told_from_dead(struct story *story)
+STORY(one_way_is_told_from_dead, .seeds = 4)
 {
     struct world *world = story_begin(story, 3);
 
@@ -254,7 +254,7 @@ static struct host_clocks clocks_at(struct world *world, unsigned node)
     return host_clocks(world_gossip(world, node));
 }
 
-static void wrong_clock_is_outvoted(struct story *story)
+STORY(wrong_clock_is_outvoted, .seeds = 8)
 {
     static const int64_t skews_ms[] = {STORY_MINUTE_MS, -STORY_MINUTE_MS, 366 * DAY_MS, -DAY_MS};
     int64_t skew_ms = skews_ms[story->seed % 4];
@@ -285,7 +285,7 @@ static void wrong_clock_is_outvoted(struct story *story)
     story_end(story);
 }
 
-static void two_nodes_cannot_tell_who_is_wrong(struct story *story)
+STORY(two_nodes_cannot_tell_who_is_wrong, .seeds = 2)
 {
     struct world *world = story_begin(story, 2);
 
@@ -300,7 +300,7 @@ static void two_nodes_cannot_tell_who_is_wrong(struct story *story)
 
 /* A machine sleeps while an answer is on its way, and its monotonic clock stands still. To the
  * nodes that is a jump of all wall clocks at once. */
-static void answer_from_before_a_sleep_is_no_evidence(struct story *story)
+STORY(answer_from_before_a_sleep_is_no_evidence, .seeds = 1)
 {
     for (unsigned tenths = 30; tenths < 50; tenths += 3) {
         struct world *world = story_begin(story, 2);
@@ -320,7 +320,7 @@ static void answer_from_before_a_sleep_is_no_evidence(struct story *story)
 }
 
 /* Old events, a small difference and a slow link are no wrong clock. */
-static void right_clocks_are_left_alone(struct story *story)
+STORY(right_clocks_are_left_alone, .seeds = 4)
 {
     struct world *world = story_begin(story, 3);
 
@@ -344,7 +344,7 @@ static void right_clocks_are_left_alone(struct story *story)
     story_end(story);
 }
 
-static void callers_of_another_cluster_must_persist(struct story *story)
+STORY(callers_of_another_cluster_must_persist, .seeds = 2)
 {
     static struct recording recording;
     struct world *world = story_begin(story, 2);
@@ -390,36 +390,11 @@ static void test_low_disks(void **state)
             cases[i].is_low);
 }
 
-STORY_OF_DISKS(copy_out_of_earshot_is_named)
-LONG_STORY(restarts_and_replays_are_no_copy, 4)
-LONG_STORY(closed_shop_and_slow_link_are_not_stuck, 8)
-LONG_STORY(end_of_an_outage_is_no_alarm, 12)
-LONG_STORY(overloaded_line_is_no_copy, 8)
-LONG_STORY(forgetful_nat_is_no_copy, 4)
-LONG_STORY(one_way_is_told_from_dead, 4)
-LONG_STORY(wrong_clock_is_outvoted, 8)
-LONG_STORY(two_nodes_cannot_tell_who_is_wrong, 2)
-LONG_STORY(answer_from_before_a_sleep_is_no_evidence, 1)
-LONG_STORY(right_clocks_are_left_alone, 4)
-LONG_STORY(callers_of_another_cluster_must_persist, 2)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(copy_out_of_earshot_is_named),
-        STORY_TEST(restarts_and_replays_are_no_copy),
-        STORY_TEST(closed_shop_and_slow_link_are_not_stuck),
-        STORY_TEST(end_of_an_outage_is_no_alarm),
-        STORY_TEST(overloaded_line_is_no_copy),
-        STORY_TEST(forgetful_nat_is_no_copy),
-        STORY_TEST(one_way_is_told_from_dead),
-        STORY_TEST(wrong_clock_is_outvoted),
-        STORY_TEST(two_nodes_cannot_tell_who_is_wrong),
-        STORY_TEST(answer_from_before_a_sleep_is_no_evidence),
-        STORY_TEST(right_clocks_are_left_alone),
-        STORY_TEST(callers_of_another_cluster_must_persist),
         cmocka_unit_test(test_low_disks),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN_WITH(tests);
 }

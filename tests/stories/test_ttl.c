@@ -46,7 +46,7 @@ static void require_delete_after(struct story *story, struct gossip *gossip, uin
     story_end(story);
 }
 
-static void nodes_delete_in_turn(struct story *story)
+STORY(nodes_delete_in_turn, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *nodes[3];
 
@@ -58,10 +58,9 @@ static void nodes_delete_in_turn(struct story *story)
     peer_with(nodes[2], nodes[1]->node->identity->key)->state = GOSSIP_PEER_SILENT;
     require_delete_after(story, nodes[2], TTL_MS + TURN_MS);
 }
-GUARD(nodes_delete_in_turn, WORLD_MEMORY)
 
 /* A renewal of the value, or another node's delete, may be among the events that are coming. */
-static void node_that_catches_up_waits(struct story *story)
+STORY(node_that_catches_up_waits, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *nodes[3];
     struct authors *authors;
@@ -83,9 +82,8 @@ static void node_that_catches_up_waits(struct story *story)
     nodes[0]->node->peers.items[0]->pull.open = true; /* The writer does not wait. */
     require_delete_after(story, nodes[0], TTL_MS);
 }
-GUARD(node_that_catches_up_waits, WORLD_MEMORY)
 
-static void who_deletes_nothing(struct story *story)
+STORY(who_deletes_nothing, .stores = IN_MEMORY, .seed = 1)
 {
     for (unsigned i = 0; i < 5; i++) {
         struct world *world = begin(story, 1);
@@ -102,10 +100,9 @@ static void who_deletes_nothing(struct story *story)
         story_end(story);
     }
 }
-GUARD(who_deletes_nothing, WORLD_MEMORY)
 
 /* The later put has the same author, or the same seq. */
-static void replaced_value_gets_no_delete(struct story *story)
+STORY(replaced_value_gets_no_delete, .stores = IN_MEMORY, .seed = 1)
 {
     for (unsigned writer = 0; writer < 2; writer++) {
         struct world *world = begin(story, 2);
@@ -122,10 +119,9 @@ static void replaced_value_gets_no_delete(struct story *story)
         story_end(story);
     }
 }
-GUARD(replaced_value_gets_no_delete, WORLD_MEMORY)
 
 /* A search meets values without a ttl, among the events and in the floor. */
-static void search_finds_all_that_expires_and_no_more(struct story *story)
+STORY(search_finds_all_that_expires_and_no_more, .stores = IN_MEMORY, .seed = 1)
 {
     enum { LASTING = 300 }; /* More than a search looks at in one turn. */
 
@@ -151,9 +147,8 @@ static void search_finds_all_that_expires_and_no_more(struct story *story)
         story_end(story);
     }
 }
-GUARD(search_finds_all_that_expires_and_no_more, WORLD_MEMORY)
 
-static void expiry_outlives_a_kill_before_its_delete(struct story *story)
+STORY(expiry_outlives_a_kill_before_its_delete, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
@@ -169,7 +164,6 @@ static void expiry_outlives_a_kill_before_its_delete(struct story *story)
     assert_int_equal(count_values(world_gossip(world, 0)), 0);
     story_end(story);
 }
-GUARD(expiry_outlives_a_kill_before_its_delete, WORLD_MEMORY)
 
 static int refuse_entries(struct gossip_table *table, const struct gossip_entry *entries,
                           size_t count)
@@ -180,7 +174,7 @@ static int refuse_entries(struct gossip_table *table, const struct gossip_entry 
     return GOSSIP_ERR_FULL;
 }
 
-static void entry_without_room_is_saved_later(struct story *story)
+STORY(entry_without_room_is_saved_later, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
@@ -195,9 +189,8 @@ static void entry_without_room_is_saved_later(struct story *story)
     assert_in_range(wait_for_delete(world, gossip, NULL), 0, 11 * STORY_SECOND_MS);
     story_end(story);
 }
-GUARD(entry_without_room_is_saved_later, WORLD_MEMORY)
 
-static void damaged_entry_deletes_nothing(struct story *story)
+STORY(damaged_entry_deletes_nothing, .stores = IN_MEMORY, .seed = 1)
 {
     static const uint8_t key[TTL_KEY_SIZE + 1] = {[7] = 1, [19] = 1};
     static const uint8_t value[26] = {[24] = 'a'};
@@ -225,9 +218,8 @@ static void damaged_entry_deletes_nothing(struct story *story)
         story_end(story);
     }
 }
-GUARD(damaged_entry_deletes_nothing, WORLD_MEMORY)
 
-static void wrong_publications_are_refused(struct story *story)
+STORY(wrong_publications_are_refused, .stores = IN_MEMORY, .seed = 1)
 {
     static const struct gossip_publication rows[] = {
         {.ttl_ms = 1},
@@ -246,21 +238,8 @@ static void wrong_publications_are_refused(struct story *story)
     }
     story_end(story);
 }
-GUARD(wrong_publications_are_refused, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(nodes_delete_in_turn),
-        STORY_TEST(node_that_catches_up_waits),
-        STORY_TEST(who_deletes_nothing),
-        STORY_TEST(replaced_value_gets_no_delete),
-        STORY_TEST(search_finds_all_that_expires_and_no_more),
-        STORY_TEST(expiry_outlives_a_kill_before_its_delete),
-        STORY_TEST(entry_without_room_is_saved_later),
-        STORY_TEST(damaged_entry_deletes_nothing),
-        STORY_TEST(wrong_publications_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -219,7 +219,7 @@ static void prune(struct world *world, unsigned node, uint64_t events)
 /* ---- Stories. ---- */
 
 /* The price is 1, A makes it 2, and B makes it 20. Then a fork takes the 2 away. */
-static void fork_hides_the_old_value(struct story *story)
+STORY(fork_hides_the_old_value, .stores = ON_SQLITE, .seeds = 3)
 {
     struct world *world = story_begin(story, NODES);
 
@@ -249,13 +249,7 @@ static void fork_hides_the_old_value(struct story *story)
     story_end(story);
 }
 
-static void test_fork_hides_the_old_value(void **state)
-{
-    (void)state;
-    story_tell_over(fork_hides_the_old_value, WORLD_SQLITE, 3);
-}
-
-static void floor_reaches_an_open_plan(struct story *story)
+STORY(floor_reaches_an_open_plan, .seeds = 1)
 {
     struct world *world = story_begin(story, 2);
     struct undo_step step;
@@ -273,7 +267,6 @@ static void floor_reaches_an_open_plan(struct story *story)
     undo_close(undo);
     story_end(story);
 }
-LONG_STORY(floor_reaches_an_open_plan, 1)
 
 /* ---- Seeded runs. ---- */
 
@@ -384,7 +377,25 @@ static void write_any(struct world *world, unsigned node, struct splitmix *lots,
     contexts[key] = context;
 }
 
-static void any_history(struct story *story)
+static void forget_met(void)
+{
+    memset(&met, 0, sizeof(met));
+}
+
+static void judge_any_history(void)
+{
+    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
+        return;
+    for (unsigned i = 0; i < UNDO_VERDICTS; i++)
+        assert_true(met.verdicts[i] > 0);
+    for (unsigned i = 0; i <= UNDO_FORKED; i++)
+        assert_true(met.obstacles[i] > 0);
+    assert_true(met.puts_of_lacking > 0 && met.repeats > 0);
+    assert_true(met.logs[KEY_LOG_GIVEN_UP] > 0 &&
+                met.logs[KEY_LOG_FOUND] > met.logs[KEY_LOG_GIVEN_UP]);
+}
+
+STORY(any_history, .stores = ON_SQLITE, .first = forget_met, .then = judge_any_history)
 {
     struct world *world = story_begin(story, NODES);
     struct splitmix lots = {story->seed};
@@ -421,22 +432,6 @@ static void any_history(struct story *story)
     story_end(story);
 }
 
-static void test_any_history(void **state)
-{
-    (void)state;
-    memset(&met, 0, sizeof(met));
-    story_tell_of_disks(any_history);
-    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
-        return;
-    for (unsigned i = 0; i < UNDO_VERDICTS; i++)
-        assert_true(met.verdicts[i] > 0);
-    for (unsigned i = 0; i <= UNDO_FORKED; i++)
-        assert_true(met.obstacles[i] > 0);
-    assert_true(met.puts_of_lacking > 0 && met.repeats > 0);
-    assert_true(met.logs[KEY_LOG_GIVEN_UP] > 0 &&
-                met.logs[KEY_LOG_FOUND] > met.logs[KEY_LOG_GIVEN_UP]);
-}
-
 /* Prunes in small steps, and plans between them. It either may compact, or thins the floor as a
  * full store does. */
 static void prune_and_plan(struct world *world, unsigned node, uint64_t events, bool thins)
@@ -471,8 +466,16 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
     met.thinned += gossip->node->floor.marks.is_thinned > 0;
 }
 
+static void judge_any_floor(void)
+{
+    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
+        return;
+    assert_true(met.compactions > 0 && met.thinned > 0 && met.evictions > 0);
+    assert_true(met.puts_of_lacking > 0 && met.verdicts[UNDO_UNKNOWN] > 0);
+}
+
 /* A compacts, B thins its floor, and C is evicted, which may take back some of its writes. */
-static void any_floor(struct story *story)
+STORY(any_floor, .stores = ON_SQLITE, .first = forget_met, .then = judge_any_floor)
 {
     struct world *world = story_begin(story, NODES);
     struct splitmix lots = {story->seed};
@@ -499,25 +502,7 @@ static void any_floor(struct story *story)
     story_end(story);
 }
 
-static void test_any_floor(void **state)
-{
-    (void)state;
-    memset(&met, 0, sizeof(met));
-    story_tell_of_disks(any_floor);
-    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
-        return;
-    assert_true(met.compactions > 0 && met.thinned > 0 && met.evictions > 0);
-    assert_true(met.puts_of_lacking > 0 && met.verdicts[UNDO_UNKNOWN] > 0);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(fork_hides_the_old_value),
-        STORY_TEST(floor_reaches_an_open_plan),
-        STORY_TEST(any_history),
-        STORY_TEST(any_floor),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -48,7 +48,7 @@ static void n4_evicts(struct world *world, unsigned node)
 }
 
 /* R2 replaces all of its context, not only R. So V stays replaced when R is cut. */
-static void cut_in_the_middle(struct story *story)
+STORY(cut_in_the_middle, .seeds = SEEDS)
 {
     struct world *world = begin_with_replacement(story);
 
@@ -58,7 +58,7 @@ static void cut_in_the_middle(struct story *story)
     story_end(story);
 }
 
-static void cut_brings_a_value_back(struct story *story)
+STORY(cut_brings_a_value_back, .seeds = SEEDS)
 {
     struct world *world = begin_with_replacement(story);
 
@@ -67,7 +67,7 @@ static void cut_brings_a_value_back(struct story *story)
     story_end(story);
 }
 
-static void eviction_in_step_cuts_nothing(struct story *story)
+STORY(eviction_in_step_cuts_nothing, .seeds = SEEDS)
 {
     struct world *world = begin_with_replacement(story);
 
@@ -79,7 +79,7 @@ static void eviction_in_step_cuts_nothing(struct story *story)
 }
 
 /* The writer of R2 was shown R, and never V. */
-static void cut_between_read_and_write(struct story *story)
+STORY(cut_between_read_and_write, .seeds = SEEDS)
 {
     struct world *world = begin_with_replacement(story);
     char *context = world_context(world, 2, STORY_KEY);
@@ -93,7 +93,7 @@ static void cut_between_read_and_write(struct story *story)
 }
 
 /* The writer of W has seen nothing. W spares V too, although V is replaced when W is written. */
-static void replaced_value_is_spared(struct story *story)
+STORY(replaced_value_is_spared, .seeds = SEEDS)
 {
     struct world *world = begin_with_replacement(story);
     char *nothing = world_context(world, 2, "never written");
@@ -106,7 +106,7 @@ static void replaced_value_is_spared(struct story *story)
     story_end(story);
 }
 
-static void delete_where_the_value_is_missing(struct story *story)
+STORY(delete_where_the_value_is_missing, .seeds = SEEDS)
 {
     struct world *world = story_begin(story, 3);
     char *context;
@@ -125,7 +125,7 @@ static void delete_where_the_value_is_missing(struct story *story)
 }
 
 /* a is before b, and b before e. So a is before e, although e's cursor names only b. */
-static void cursor_leaves_an_author_out(struct story *story)
+STORY(cursor_leaves_an_author_out, .seeds = SEEDS)
 {
     struct world *world = story_begin(story, 3);
     struct gossip_publication put = story_put_of("e", NULL);
@@ -154,7 +154,7 @@ static void cursor_leaves_an_author_out(struct story *story)
 }
 
 /* Each of two writers is always one put behind the other. Their values do not pile up. */
-static void writers_in_turns(struct story *story)
+STORY(writers_in_turns, .seeds = SEEDS)
 {
     struct world *world = story_begin(story, 2);
 
@@ -170,7 +170,7 @@ static void writers_in_turns(struct story *story)
 }
 
 /* Each put adds a value, until the next one could not spare them all. */
-static void one_context_again_and_again(struct story *story)
+STORY(one_context_again_and_again, .seeds = SEEDS)
 {
     struct world *world = story_begin(story, 2);
     char *context;
@@ -202,7 +202,7 @@ static struct world *begin_at_trunk(struct story *story)
 }
 
 /* The copy of V has W in its context. V had not. */
-static void copy_spares_what_came_since(struct story *story)
+STORY(copy_spares_what_came_since, .stores = ON_SQLITE)
 {
     struct world *world = begin_at_trunk(story);
 
@@ -219,7 +219,7 @@ static void copy_spares_what_came_since(struct story *story)
 
 /* Both branches have a chain of puts and deletes, and only n2 holds the first branch. That branch
  * has also replaced a value that n1 has lost. Of each chain only the end stays. */
-static void chains_in_both_branches(struct story *story)
+STORY(chains_in_both_branches, .stores = ON_SQLITE)
 {
     static const char *const ends[][3] = {
         {"a3", "b3", "b3 a3"}, {NULL, "b3", "b3"}, {"a3", NULL, "a3"}, {NULL, NULL, ""}};
@@ -254,7 +254,7 @@ static void chains_in_both_branches(struct story *story)
 }
 
 /* The copy of V could not spare all values. It is written without its key, and they all stay. */
-static void copy_among_too_many(struct story *story)
+STORY(copy_among_too_many, .stores = ON_SQLITE)
 {
     struct world *world = begin_at_trunk(story);
     char *context = world_context(world, 2, STORY_KEY);
@@ -275,7 +275,7 @@ static void copy_among_too_many(struct story *story)
 
 /* The branches' stamps alternate, and so do their copies: a1, b1, a2, b2. The checker sees to it
  * that b2 spares a1 too. */
-static void branches_in_turns(struct story *story)
+STORY(branches_in_turns, .stores = ON_SQLITE)
 {
     struct world *world = begin_at_trunk(story);
     uint64_t began_ms = world_now(world);
@@ -294,37 +294,7 @@ static void branches_in_turns(struct story *story)
     story_end(story);
 }
 
-LONG_STORY(cut_in_the_middle, SEEDS)
-LONG_STORY(cut_brings_a_value_back, SEEDS)
-LONG_STORY(eviction_in_step_cuts_nothing, SEEDS)
-LONG_STORY(cut_between_read_and_write, SEEDS)
-LONG_STORY(replaced_value_is_spared, SEEDS)
-LONG_STORY(delete_where_the_value_is_missing, SEEDS)
-LONG_STORY(cursor_leaves_an_author_out, SEEDS)
-LONG_STORY(writers_in_turns, SEEDS)
-LONG_STORY(one_context_again_and_again, SEEDS)
-STORY_OF_DISKS(copy_spares_what_came_since)
-STORY_OF_DISKS(chains_in_both_branches)
-STORY_OF_DISKS(copy_among_too_many)
-STORY_OF_DISKS(branches_in_turns)
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(cut_in_the_middle),
-        STORY_TEST(cut_brings_a_value_back),
-        STORY_TEST(eviction_in_step_cuts_nothing),
-        STORY_TEST(cut_between_read_and_write),
-        STORY_TEST(replaced_value_is_spared),
-        STORY_TEST(delete_where_the_value_is_missing),
-        STORY_TEST(cursor_leaves_an_author_out),
-        STORY_TEST(writers_in_turns),
-        STORY_TEST(one_context_again_and_again),
-        STORY_TEST(copy_spares_what_came_since),
-        STORY_TEST(chains_in_both_branches),
-        STORY_TEST(copy_among_too_many),
-        STORY_TEST(branches_in_turns),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -261,7 +261,15 @@ static void judge_key(const struct schedule *schedule, const char *key)
 
 static struct checker_stats covered;
 
-static void random_schedule(struct story *story)
+static void judge_random_schedules(void)
+{
+    print_message("%u puts written again, %u conflicts read\n", (unsigned)covered.reissued_puts,
+                  (unsigned)covered.conflicts_read);
+    if (!story_is_short() && getenv("GOSSIP_TEST_SEED") == NULL)
+        assert_true(covered.reissued_puts >= STORY_SEEDS && covered.conflicts_read >= STORY_SEEDS);
+}
+
+STORY(random_schedules, .stores = ON_SQLITE, .then = judge_random_schedules)
 {
     struct world *world = story_begin(story, NODES);
     struct schedule schedule = {
@@ -292,19 +300,7 @@ static void random_schedule(struct story *story)
     story_end(story);
 }
 
-static void test_random_schedules(void **state)
-{
-    (void)state;
-    story_tell_of_disks(random_schedule);
-    print_message("%u puts written again, %u conflicts read\n", (unsigned)covered.reissued_puts,
-                  (unsigned)covered.conflicts_read);
-    if (!story_is_short() && getenv("GOSSIP_TEST_SEED") == NULL)
-        assert_true(covered.reissued_puts >= STORY_SEEDS && covered.conflicts_read >= STORY_SEEDS);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORY_TEST(random_schedules)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -39,7 +39,7 @@ static bool resets(struct gossip *gossip, const char *prefix, const char *cursor
     return change.kind == GOSSIP_CHANGE_RESET;
 }
 
-static void cursor_fits_only_its_own_copy(struct story *story)
+STORY(cursor_fits_only_its_own_copy, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
@@ -83,9 +83,8 @@ static void cursor_fits_only_its_own_copy(struct story *story)
     assert_int_equal(gossip_view_open(gossip, long_prefix, NULL, &view), GOSSIP_ERR_INVALID);
     story_end(story);
 }
-GUARD(cursor_fits_only_its_own_copy, WORLD_MEMORY)
 
-static void view_holds_pruning_for_a_minute(struct story *story)
+STORY(view_holds_pruning_for_a_minute, .stores = IN_MEMORY, .seed = 1)
 {
     struct gossip *gossip = begin_with_values(story, 1);
     struct gossip_view *view;
@@ -124,9 +123,8 @@ static void view_holds_pruning_for_a_minute(struct story *story)
     gossip_view_close(view);
     story_end(story);
 }
-GUARD(view_holds_pruning_for_a_minute, WORLD_MEMORY)
 
-static void listing_skips_only_deleted_keys(struct story *story)
+STORY(listing_skips_only_deleted_keys, .stores = IN_MEMORY, .seed = 1)
 {
     const struct gossip_query all = {sizeof(all), "", GOSSIP_MATCH_PREFIX};
     const struct gossip_publication delete_a = {.key = "a", .deletes = true};
@@ -170,7 +168,6 @@ static void listing_skips_only_deleted_keys(struct story *story)
     author_of(world, 1)->proof = NULL;
     story_end(story);
 }
-GUARD(listing_skips_only_deleted_keys, WORLD_MEMORY)
 
 static bool is_at_seq(const struct gossip_node *node, const void *context,
                       const struct keyed_event *write, uint64_t seq)
@@ -189,7 +186,7 @@ static int replaces(struct world *world, uint64_t seq)
         author_head(author_of(world, 1)), is_at_seq, &seq);
 }
 
-static void write_replaces_only_what_it_has_seen(struct story *story)
+STORY(write_replaces_only_what_it_has_seen, .stores = IN_MEMORY, .seed = 1)
 {
     enum { MORE = 100 };
     struct world *world = begin(story, 2);
@@ -222,16 +219,8 @@ static void write_replaces_only_what_it_has_seen(struct story *story)
     assert_int_equal(replaces(world, 2 + MORE), 0);
     story_end(story);
 }
-GUARD(write_replaces_only_what_it_has_seen, WORLD_MEMORY)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        STORY_TEST(cursor_fits_only_its_own_copy),
-        STORY_TEST(view_holds_pruning_for_a_minute),
-        STORY_TEST(listing_skips_only_deleted_keys),
-        STORY_TEST(write_replaces_only_what_it_has_seen),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

@@ -58,7 +58,7 @@ static void catch_up(struct world *world, unsigned node, unsigned peer, uint64_t
 }
 
 /* The second node catches up from the first, which has only the seals that are required. */
-static void more_writers_than_a_pull_names(struct story *story)
+STORY(more_writers_than_a_pull_names, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     enum { WRITERS = GOSSIP_WANTS_MAX + 2, TURNS = 12 * WRITERS };
     struct world *world = story_begin(story, WRITERS + 2);
@@ -70,12 +70,6 @@ static void more_writers_than_a_pull_names(struct story *story)
     catch_up(world, WRITERS, 0, TURNS * LARGE);
     catch_up(world, WRITERS + 1, WRITERS, TURNS * LARGE);
     story_end(story);
-}
-
-static void test_more_writers_than_a_pull_names(void **state)
-{
-    (void)state;
-    story_tell_over(more_writers_than_a_pull_names, WORLD_MEMORY, 1);
 }
 
 struct exporting {
@@ -124,7 +118,7 @@ static void export_and_import(struct world *world, unsigned node, uint64_t event
 }
 
 /* The rare writer's only run ends after all events that wait for its beginning. */
-static void one_writer_is_rare(struct story *story)
+STORY(one_writer_is_rare, .seeds = 1, .is_dear = true)
 {
     enum { BUSY, RARE, TURNS = 400, RARE_TURNS = 2 };
     struct world *world = story_begin(story, 4);
@@ -141,7 +135,6 @@ static void one_writer_is_rare(struct story *story)
     export_and_import(world, 3, TURNS + RARE_TURNS);
     story_end(story);
 }
-LONG_STORY(one_writer_is_rare, 1)
 
 /* ---- Listings, beside a model. ---- */
 
@@ -266,7 +259,7 @@ static void compare_with_model(struct gossip *gossip)
 
 /* Each author passes several checkpoints. In every other stretch a node is cut off, and the first
  * node prunes. */
-static void listings_agree_with_a_model(struct story *story)
+STORY(listings_agree_with_a_model, .seeds = 3, .is_dear = true)
 {
     struct world *world =
         story_begin_with(story, NODES, &(struct world_options){.index_every = 64});
@@ -298,15 +291,8 @@ static void listings_agree_with_a_model(struct story *story)
     free(blind_context);
     story_end(story);
 }
-LONG_STORY(listings_agree_with_a_model, 3)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        DEAR_STORY_TEST(more_writers_than_a_pull_names),
-        DEAR_STORY_TEST(one_writer_is_rare),
-        DEAR_STORY_TEST(listings_agree_with_a_model),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return STORIES_RUN();
 }

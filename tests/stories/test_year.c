@@ -196,7 +196,7 @@ static void test_year(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {DEAR_STORY_TEST(year)};
+    const struct CMUnitTest tests[] = {DEAR(test_year, NULL, story_teardown)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

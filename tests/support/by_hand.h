@@ -1,6 +1,7 @@
 /*
  * For tests of single guards. The nodes of a world meet and are then paused. The test sets one
- * condition in the memory of a node, and calls the guarded function itself.
+ * condition in the memory of a node, and calls the guarded function itself. Nothing in these tests
+ * depends on chance, so one seed and one store are enough.
  */
 #ifndef TESTS_BY_HAND_H
 #define TESTS_BY_HAND_H
@@ -22,14 +23,6 @@
 #include "tests/support/story.h"
 
 #define COUNT_OF(rows) (sizeof(rows) / sizeof((rows)[0]))
-
-/* Nothing in these tests depends on chance, so one seed and one store are enough. */
-#define GUARD(name, store)                                                                         \
-    static void test_##name(void **state)                                                          \
-    {                                                                                              \
-        (void)state;                                                                               \
-        story_tell_seed(name, store, 1);                                                           \
-    }
 
 static const struct gossip_retention keep_none = {.size = sizeof(keep_none), .prunes_unread = true};
 
