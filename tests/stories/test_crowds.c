@@ -144,6 +144,26 @@ STORY(near_nodes_behind_nats, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
     story_end(story);
 }
 
+/* Its members have not chosen that silence, so it does not show that their paths stay open. */
+STORY(hub_expects_nats_after_its_own_absence, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
+{
+    struct world *world = begin_crowd(story, 40, 2, 30000, "");
+
+    assert_true(node_of(world, HUB)->pace.has_near_nats);
+    if (story->seed % 2)
+        world_pause(world, HUB);
+    else
+        story_part_all(world);
+    world_run(world, 4 * (uint64_t)STORY_MINUTE_MS);
+    if (story->seed % 2)
+        world_resume(world, HUB);
+    else
+        world_heal(world);
+    world_run(world, 6 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(node_of(world, HUB)->pace.has_near_nats);
+    story_end(story);
+}
+
 STORY(death_on_a_lan_is_no_sign_of_a_nat, .stores = IN_MEMORY, .seeds = 4)
 {
     enum { NODES = 8 };
@@ -171,6 +191,9 @@ STORY(lan_stops_expecting_nats, .stores = IN_MEMORY, .seeds = 2, .is_dear = true
 
     for (size_t i = 0; i < node->peers.count; i++)
         node->peers.items[i]->fitness.leans_on_us = hub->peers.items[i]->fitness.leans_on_us = true;
+    story_tells(world, WRITER, "so that it reviews its peers");
+    world_run(world, 5 * STORY_SECOND_MS);
+    assert_true(node->pace.has_near_nats);
     world_run(world, 20 * (uint64_t)STORY_MINUTE_MS);
     for (unsigned i = 0; i < NODES; i++) {
         assert_false(node_of(world, i)->pace.has_near_nats || node_of(world, i)->pace.is_remote);
