@@ -90,7 +90,7 @@ void complain_into(char *ret_line, size_t size)
 
 /* A message can quote a path or a value from a file, which must not steer the terminal. Without
  * memory, such bytes become question marks. */
-static void print_escaped(char *message)
+static void print_escaped(char *message, const char *priority)
 {
     struct text escaped = {0};
 
@@ -105,40 +105,48 @@ static void print_escaped(char *message)
     for (char *at = message; escaped.failed && *at; at++)
         if (*at != '\n' && (*at < ' ' || *at > '~'))
             *at = '?';
-    fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? "<3>" : "",
+    fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? priority : "",
             escaped.failed || !escaped.data ? message : escaped.data);
     text_clear(&escaped);
 }
 
-void complain(const char *format, ...)
+__attribute__((format(printf, 2, 0))) static void say(bool is_error, const char *format,
+                                                      va_list arguments)
 {
     char short_of_memory[1024];
-    va_list arguments;
+    va_list copy;
     char *message;
 
     ticker_erase();
-    va_start(arguments, format);
-    if (vasprintf(&message, format, arguments) < 0)
+    va_copy(copy, arguments);
+    if (vasprintf(&message, format, copy) < 0)
         message = NULL;
-    va_end(arguments);
-    va_start(arguments, format);
+    va_end(copy);
     vsnprintf(short_of_memory, sizeof(short_of_memory), format, arguments);
-    va_end(arguments);
     hide_invitations(message ? message : short_of_memory);
-    if (kept.line)
+    if (is_error && kept.line)
         snprintf(kept.line, kept.size, "%s", message ? message : short_of_memory);
     else
-        print_escaped(message ? message : short_of_memory);
+        print_escaped(message ? message : short_of_memory, is_error ? "<3>" : "<5>");
     free(message);
 }
 
-void remark(const char *text)
+void complain(const char *format, ...)
 {
-    char *line = kept.line;
+    va_list arguments;
 
-    kept.line = NULL;
-    complain("%s", text);
-    kept.line = line;
+    va_start(arguments, format);
+    say(true, format, arguments);
+    va_end(arguments);
+}
+
+void remark(const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    say(false, format, arguments);
+    va_end(arguments);
 }
 
 void keep_secrets_from_dumps(void)

@@ -36,7 +36,7 @@ void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void complain_into(char *ret_line, size_t size);
 
 /* Like complain(), for a notice that is no error. complain_into() does not catch it. */
-void remark(const char *text);
+void remark(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints the complaint if result is an enum gossip_error. Returns result. */
 struct complaint;

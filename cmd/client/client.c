@@ -24,6 +24,21 @@ enum {
     RELEASED_LOOKS = 10,
 };
 
+static int interruption = -1;
+
+void client_time_out_at(int descriptor)
+{
+    interruption = descriptor;
+}
+
+static int poll_socket(const struct client *client, short events, int ms)
+{
+    struct pollfd waits[] = {{.fd = client->socket, .events = events},
+                             {.fd = interruption, .events = POLLIN}};
+
+    return poll(waits, 2, ms) < 0 ? -1 : waits[0].revents != 0;
+}
+
 /* Whether the node answers another request. Then it is only slow. */
 static bool is_at_work(const struct client *client)
 {
@@ -43,13 +58,13 @@ static bool is_at_work(const struct client *client)
 /* Waits until the socket is ready. Returns false after the timeout. */
 static bool wait_ready(struct client *client, short events)
 {
-    struct pollfd ready = {.fd = client->socket, .events = events};
     int patience_ms = client->patience_ms > 0 ? client->patience_ms : ANSWER_MS;
     int left_ms = client->until_ms ? timeout_until(*client->until_ms) : -1;
     int count;
 
     do
-        count = poll(&ready, 1, left_ms >= 0 && left_ms < patience_ms ? left_ms : patience_ms);
+        count = poll_socket(client, events,
+                            left_ms >= 0 && left_ms < patience_ms ? left_ms : patience_ms);
     while ((count < 0 && errno == EINTR) || (count == 0 && is_at_work(client)));
     client->timed_out = count == 0;
     return count > 0;
@@ -201,9 +216,7 @@ bool client_send(struct client *client, const char *method, const char *target, 
 
 bool client_answers_within(struct client *client, int ms)
 {
-    struct pollfd ready = {.fd = client->socket, .events = POLLIN};
-
-    return poll(&ready, 1, ms) != 0;
+    return poll_socket(client, POLLIN, ms) != 0;
 }
 
 int client_head(struct client *client, struct http_head *ret_head)

@@ -26,6 +26,9 @@ struct client {
     int foreign_status;       /* Of the last answer that was not the node's. */
 };
 
+/* From now on, each wait for a node times out while descriptor is readable, such as a signalfd. */
+void client_time_out_at(int descriptor);
+
 /* Like directory_open(), but path may also be a URL. That gives a directory without a descriptor,
  * which is good only for client_connect() and directory_close(). */
 enum exit_code client_locate(const char *path, enum exit_code missing,
