@@ -148,8 +148,13 @@ STORY(near_nodes_behind_nats, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
 STORY(hub_expects_nats_after_its_own_absence, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {
     struct world *world = begin_crowd(story, 40, 2, 30000, "");
+    unsigned relays = 0;
 
     assert_true(node_of(world, HUB)->pace.has_near_nats);
+    /* It pushes to all itself, so each relay that it has asked for adds copies. */
+    for (size_t i = 0; i < node_of(world, HUB)->peers.count; i++)
+        relays += node_of(world, HUB)->peers.items[i]->spread.relay.asked > 0;
+    assert_in_range(relays, 0, 24);
     if (story->seed % 2)
         world_pause(world, HUB);
     else
