@@ -77,6 +77,7 @@ ROWS = {
                  TIMED_OUT, INPUT_OUTPUT),
     # These need no node, and are tried where the directory does not matter.
     "dev":      (None,) * 9, # It makes its own nodes, and runs until it is told to end: cli_dev.py
+    "announce": (None,) * 9, # It too runs until then, and waits for its node: cli_announce.py
     "lab":      (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "help":     (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
