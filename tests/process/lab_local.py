@@ -215,7 +215,7 @@ class LocalTest(LabTest):
     def test_interrupted(self):
         """Ctrl-C in any phase leaves no process and no file behind."""
         self.assert_ends("local", [lambda pid: os.listdir(self.temporary),
-                                   lambda pid: self.nodes() == 1, lambda pid: self.nodes() == 3])
+                                   lambda pid: self.nodes() >= 1, lambda pid: self.nodes() >= 3])
 
     def test_killed(self):
         """Processes do not outlive the run, even where it cannot clear away."""

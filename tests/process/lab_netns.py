@@ -145,8 +145,8 @@ class NetnsTest(LabTest):
     def test_interrupted(self):
         """Ctrl-C in any phase leaves no process, no namespace and no file behind."""
         self.assert_ends("netns", [lambda pid: os.listdir(self.temporary),
-                                   lambda pid: len(spaces(self.temporary)) == 3,
-                                   lambda pid: self.nodes() == 1, lambda pid: self.nodes() == 3])
+                                   lambda pid: len(spaces(self.temporary)) >= 3,
+                                   lambda pid: self.nodes() >= 1, lambda pid: self.nodes() >= 3])
 
     def test_killed(self):
         """Nor does a run that cannot clear away leave a process or a namespace."""
