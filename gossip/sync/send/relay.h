@@ -10,7 +10,7 @@
  * and Mazieres, 2002), n nodes take log4(n) steps at most.
  *
  * A relay has to agree first; nodes of 0.1.0 do not answer. A node without a relay in a group
- * pushes to all nodes of the group.
+ * pushes to all nodes of the group. So does one that expects NATs between near nodes.
  */
 #ifndef GOSSIP_RELAY_H
 #define GOSSIP_RELAY_H
