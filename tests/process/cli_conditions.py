@@ -262,7 +262,7 @@ class ConditionsTest(CommandFixture):
     def test_killed(self):
         self.made("archived")
         for verb in verbs():
-            if verb in NOWHERE:
+            if ROWS[verb][COLUMNS.index("killed")] is None:
                 continue
             with self.subTest(verb=verb):
                 directory = self.made("killed-" + verb)

@@ -209,6 +209,16 @@ def own_network():
     return []
 
 
+def await_group(leader):
+    """Jobs that the session has told to end may still write into its directory."""
+    for _ in range(200):
+        try:
+            os.killpg(leader, 0)
+        except ProcessLookupError:
+            return
+        time.sleep(0.05)
+
+
 def run_session(steps, command, isolate=True):
     """What each step printed, and its exit status; fewer than steps if the session broke off."""
     with tempfile.TemporaryDirectory(prefix="gossip-") as directory:
@@ -234,6 +244,7 @@ def run_session(steps, command, isolate=True):
             os.killpg(process.pid, signal.SIGKILL)
             output, _ = process.communicate()
             print(f"ended after {SECONDS} s")
+        await_group(process.pid)
     pieces = re.split(f"\n?{MARK}(\\d+) (\\d+)\n", output.decode(errors="replace"))
     return [(pieces[3 * i].splitlines(), int(pieces[3 * i + 2])) for i in range(len(pieces) // 3)]
 
