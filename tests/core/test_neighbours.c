@@ -4,6 +4,7 @@
 #include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/send/neighbours.h"
+#include "gossip/sync/send/relay.h"
 #include "tests/core/halted.h"
 
 static void note_list(uint64_t counter, size_t missed)
@@ -40,14 +41,21 @@ GUARD(only_a_peer_that_hears_a_missed_node_gets_the_list)
 
 GUARD(member_that_is_back_is_struck_from_the_lists)
 {
-    for (int is_vouched = 0; is_case(is_vouched, 2); is_vouched++) {
+    enum { STRUCK, VOUCHED_FOR, NOT_RESTARTED, AMONG_FEW, CASES };
+
+    for (int kind = 0; is_case(kind, CASES); kind++) {
+        size_t count;
+
         halt(3);
         note_list(1000, 1);
         peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
-        peer_of(n1, n3)->presence.vouched_ms = is_vouched ? n1->now_ms : 0;
-        neighbours_note_alive(n1, peer_of(n1, n3));
+        peer_of(n1, n3)->presence.vouched_ms = kind == VOUCHED_FOR ? n1->now_ms : 0;
+        count = n1->peers.current_count;
+        n1->peers.current_count = PUSHED_TO_ALL + (kind != AMONG_FEW);
+        neighbours_note_alive(n1, peer_of(n1, n3), kind != NOT_RESTARTED);
+        n1->peers.current_count = count;
         assert_int_equal(presence_peer_hears(&peer_of(n1, n2)->spread, n3->identity->node),
-                         !is_vouched);
+                         kind == STRUCK);
     }
 }
 

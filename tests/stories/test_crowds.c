@@ -64,8 +64,22 @@ static uint64_t count_duplicates(struct world *world)
     uint64_t sum = 0;
 
     for (unsigned i = 0; i < world_nodes(world); i++)
-        sum += i == GONE ? 0 : story_stats(world, i).datagrams[GOSSIP_DATAGRAM_DUPLICATE];
+        sum += i == GONE || world_state(world, i) != WORLD_UP
+                   ? 0
+                   : story_stats(world, i).datagrams[GOSSIP_DATAGRAM_DUPLICATE];
     return sum;
+}
+
+static void assert_return_is_no_flood(struct world *world)
+{
+    uint64_t duplicates;
+
+    world_start(world, GONE);
+    world_run(world, 500);
+    duplicates = count_duplicates(world);
+    story_tells(world, GONE, "back");
+    world_run(world, 200);
+    assert_in_range(count_duplicates(world) - duplicates, 0, 2 * world_nodes(world));
 }
 
 STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, .seeds = 2,
@@ -73,7 +87,6 @@ STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, 
 {
     enum { NODES = 60 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
-    uint64_t duplicates;
     unsigned lists = 0;
 
     await_news_of_death(world, 25 * STORY_SECOND_MS);
@@ -82,12 +95,52 @@ STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, 
         lists += i % NODES != GONE &&
                  node_of(world, (unsigned)(i % NODES))->peers.items[i / NODES]->spread.id_count > 0;
     assert_in_range(lists, NODES, 18 * NODES);
-    world_start(world, GONE);
-    world_run(world, 500);
-    duplicates = count_duplicates(world);
-    story_tells(world, GONE, "back");
-    world_run(world, 200);
-    assert_in_range(count_duplicates(world) - duplicates, 0, 2 * NODES);
+    assert_return_is_no_flood(world);
+    story_end(story);
+}
+
+STORY(cluster_is_large_also_while_many_are_down, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
+{
+    enum { NODES = 40, DOWN = 10 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
+
+    for (unsigned i = 0; i < DOWN; i++)
+        world_kill(world, GONE + i, VIRTUAL_DAMAGE_NONE);
+    world_run(world, STORY_MINUTE_MS);
+    world_start(world, GONE + 1);
+    world_run(world, STORY_MINUTE_MS);
+    assert_return_is_no_flood(world);
+    story_end(story);
+}
+
+/* After a long partition, one pair meets before the others. The finder passes events on to the
+ * peers that have sent it their lists. Among few nodes, it does so even after a restart. */
+STORY(first_to_meet_after_a_heal_passes_events_on, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
+{
+    enum { CUT_OFF = 2 };
+    bool is_small = story->seed % 2 == 0;
+    unsigned rest = is_small ? 8 : 34;
+    unsigned finder = rest - 1;
+    unsigned writer = rest;
+    struct world *world = begin_crowd(story, rest + CUT_OFF, 1, 0, "");
+    unsigned served = 0;
+    uint64_t seq;
+
+    for (unsigned i = 0; i < rest * CUT_OFF; i++)
+        story_unlink(world, i % rest, rest + i / rest);
+    seq = story_tells(world, writer, "apart");
+    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+    if (is_small) {
+        world_kill(world, writer, VIRTUAL_DAMAGE_NONE);
+        world_start(world, writer);
+        world_run(world, STORY_MINUTE_MS);
+    }
+    story_link(world, finder, writer);
+    story_await(world, finder, writer, seq);
+    world_run(world, 100);
+    for (unsigned i = 0; i < finder; i++)
+        served += story_have(world, i, writer) == seq;
+    assert_in_range(served, 1, finder);
     story_end(story);
 }
 

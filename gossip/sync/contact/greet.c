@@ -137,8 +137,9 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
 {
     struct peer *peer = node->peers.items[number];
     const struct gossip_address before = peer->address;
-    bool is_double = peer->state == GOSSIP_PEER_ALIVE && peer->has_boot &&
-                     peer->boot_id != boot_id && !address_equal(&before, address);
+    bool has_restarted = peer->has_boot && peer->boot_id != boot_id;
+    bool is_double =
+        peer->state == GOSSIP_PEER_ALIVE && has_restarted && !address_equal(&before, address);
     bool is_new = peer->state != GOSSIP_PEER_ALIVE || !peer->has_boot || peer->boot_id != boot_id ||
                   !address_equal(&peer->address, address);
     bool is_found = false;
@@ -180,7 +181,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     liveness_note_met(node, peer);
     peer_note_heard(peer, node->now_ms);
     if (peer->state != GOSSIP_PEER_ALIVE) {
-        neighbours_note_alive(node, peer);
+        neighbours_note_alive(node, peer, has_restarted);
         peer_note_alive(&node->peers, peer, node->now_ms);
     }
     peer_stir(&node->peers, peer);

@@ -25,7 +25,8 @@
  *   4. A list counts only if it came in a later box than the one before.
  *   5. If a peer misses a node that we hear, we ask that node soon: it may be gone, or lack events.
  *      If we leave that node to our gateway (members/presence.h), we ask the gateway.
- *   6. When a node is back that nobody has heard, we strike it from the lists that miss it.
+ *   6. With more than 32 peers: when a node starts again after nobody has heard it, we strike it
+ *      from the lists that miss it.
  *
  * neighbours_check() asserts the bounds.
  */
@@ -67,7 +68,7 @@ int neighbours_answer(struct gossip_node *node, uint32_t peer);
 
 /* A peer has become alive. The peers that were told that we miss some node get the new list with
  * all its repeats, because nothing else would ever correct them. */
-void neighbours_note_alive(struct gossip_node *node, const struct peer *member);
+void neighbours_note_alive(struct gossip_node *node, const struct peer *member, bool has_restarted);
 
 /* A member that was absent is back: informant is that member, or reports on it. Makes the peers
  * that do not hear informant ask us for a report. Else the news would rest at each hop for up to
