@@ -187,6 +187,14 @@ class Bench(unittest.TestCase):
                 self.assertEqual(process.returncode, 130)
                 self.assert_nothing_is_left()
 
+    def test_a_server_hears_sigint_although_a_job_of_a_script_does_not(self) -> None:
+        running = runpy.run_path(str(ROOT / "tests/benchmarks/place.py"))["running"]
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.SIG_IGN))
+        with running(["sleep", "600"], self.files / "log") as server:
+            server.send_signal(signal.SIGINT)
+            server.terminate()
+            self.assertEqual(server.wait(), -signal.SIGINT)
+
 
 class Figures(unittest.TestCase):
     def compare(self, build: Path) -> subprocess.CompletedProcess[str]:

@@ -113,9 +113,13 @@ def clean_up_at_signals(directory: Path) -> None:
 @contextlib.contextmanager
 def running(command: list[str], log: Path) -> Iterator[subprocess.Popen[bytes]]:
     """A server, ended at the end."""
+    def prepare() -> None:
+        end_with_parent()
+        signal.signal(signal.SIGINT, signal.SIG_DFL)  # It stops servers, but a job of a script ignores it.
+
     with log.open("ab") as output:
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output,
-                                   stderr=output, cwd=log.parent, preexec_fn=end_with_parent)
+                                   stderr=output, cwd=log.parent, preexec_fn=prepare)
     try:
         yield process
     finally:
