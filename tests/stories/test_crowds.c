@@ -70,15 +70,31 @@ static uint64_t count_duplicates(struct world *world)
     return sum;
 }
 
+/* The lists of peers that the running nodes hold. While GONE is down, each of them misses it. */
+static unsigned count_lists(struct world *world)
+{
+    unsigned lists = 0;
+
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        for (size_t k = 0; world_state(world, i) == WORLD_UP && k < world_nodes(world) - 1; k++)
+            lists += node_of(world, i)->peers.items[k]->spread.id_count > 0;
+    }
+    return lists;
+}
+
 static void assert_return_is_no_flood(struct world *world)
 {
     uint64_t duplicates;
+    uint64_t seq;
 
+    assert_true(count_lists(world) >= world_nodes(world));
     world_start(world, GONE);
     world_run(world, 500);
     duplicates = count_duplicates(world);
-    story_tells(world, GONE, "back");
+    seq = story_tells(world, GONE, "back");
     world_run(world, 200);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        assert_true(world_state(world, i) != WORLD_UP || story_have(world, i, GONE) >= seq);
     assert_in_range(count_duplicates(world) - duplicates, 0, 2 * world_nodes(world));
 }
 
@@ -87,14 +103,10 @@ STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, 
 {
     enum { NODES = 60 };
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
-    unsigned lists = 0;
 
     await_news_of_death(world, 25 * STORY_SECOND_MS);
     world_run(world, 5 * STORY_SECOND_MS);
-    for (size_t i = 0; i < (size_t)NODES * (NODES - 1); i++)
-        lists += i % NODES != GONE &&
-                 node_of(world, (unsigned)(i % NODES))->peers.items[i / NODES]->spread.id_count > 0;
-    assert_in_range(lists, NODES, 18 * NODES);
+    assert_in_range(count_lists(world), 0, 18 * NODES);
     assert_return_is_no_flood(world);
     story_end(story);
 }
@@ -107,7 +119,7 @@ STORY(cluster_is_large_also_while_many_are_down, .stores = IN_MEMORY, .seeds = 2
     for (unsigned i = 0; i < DOWN; i++)
         world_kill(world, GONE + i, VIRTUAL_DAMAGE_NONE);
     world_run(world, STORY_MINUTE_MS);
-    world_start(world, GONE + 1);
+    world_start(world, GONE + 1); /* A return makes the nodes tell their lists anew. */
     world_run(world, STORY_MINUTE_MS);
     assert_return_is_no_flood(world);
     story_end(story);
