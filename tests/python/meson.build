@@ -15,7 +15,7 @@ if not is_sanitized
 
   # With the options of this build, so that ccache has all objects.
   setup_args = []
-  foreach option : ['optimization', 'debug', 'werror']
+  foreach option : ['optimization', 'debug']
     setup_args += '-D@0@=@1@'.format(option, get_option(option))
   endforeach
   for_pip = {'CC': compiler, 'PIP_CONFIG_SETTINGS': 'setup-args=' + ' '.join(setup_args)}
