@@ -11,7 +11,8 @@ if not is_sanitized
     'depends': libraries, 'timeout': 1200, 'priority': 10, 'less': {'GOSSIP_TEST_EVENTS': '300000'}}}
 
   scripts += {'python_servers': {'file': 'run.py', 'args': [gossip_command, 'test_servers.py'],
-    'depends': libraries, 'timeout': 1200, 'less': {'PYTEST_ADDOPTS': '-k "uwsgi-master or uvicorn"'}}}
+    'depends': libraries, 'timeout': 1200, 'release': true,
+    'less': {'PYTEST_ADDOPTS': '-k "uwsgi-master or uvicorn"'}}}
 
   # With the options of this build, so that ccache has all objects.
   setup_args = []
@@ -20,6 +21,6 @@ if not is_sanitized
   endforeach
   for_pip = {'CC': compiler, 'PIP_CONFIG_SETTINGS': 'setup-args=' + ' '.join(setup_args)}
   scripts += {'python_install': {'file': 'run.py', 'args': [gossip_command, 'test_install.py'],
-    'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10,
+    'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10, 'release': true,
     'less': {'PYTEST_ADDOPTS': '-k "not (installed and (git or wheel)) and not minimal"'}}}
 endif

@@ -20,7 +20,7 @@ scripts = {
   'pages_sessions': {'file': 'pages.py', 'args': [gossip_command, pages, 'Sessions'], 'alone': true,
     'quick': true},
   'prerequisites': {'args': [], 'suites': ['structure']},
-  'readme_to_service': {'args': [gossip_command, tree], 'timeout': 600, 'sanitized': false},
+  'readme_to_service': {'args': [gossip_command, tree], 'timeout': 600, 'sanitized': false, 'release': true},
   'two_machines': {'args': [gossip_command, tree / 'README.md'],
     'quick': true},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},
@@ -54,8 +54,8 @@ if not is_sanitized
   rules += {'cplusplus': [libgossip], 'server_symbols': [libgossip_server], 'sim_symbols': [libgossip_sim]}
   scripts += {
     'first_program': {'args': [tree, libgossip, compiler], 'quick': true},
-    'install': {'args': [tree, meson.project_build_root(), compiler], 'timeout': 600},
-    'parent': {'args': tree, 'timeout': 600},
+    'install': {'args': [tree, meson.project_build_root(), compiler], 'timeout': 600, 'release': true},
+    'parent': {'args': tree, 'timeout': 600, 'release': true},
   }
 endif
 
@@ -71,4 +71,8 @@ foreach name, page : {
 }
   scripts += {name: {'file': 'readme.py', 'args': [tree / page, gossip_command], 'alone': true,
     'quick': true}}
+endforeach
+
+foreach name : ['api_examples', 'manual', 'pages', 'pages_sessions', 'readme', 'two_machines']
+  scripts += {name: scripts[name] + {'sanitized': false}}
 endforeach
