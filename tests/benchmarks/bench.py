@@ -199,7 +199,7 @@ class Bench(unittest.TestCase):
 class Figures(unittest.TestCase):
     def compare(self, build: Path) -> subprocess.CompletedProcess[str]:
         return subprocess.run([sys.executable, ROOT / "scripts/bench", "figures", "--build", build, "--against", BUILD,
-                               "--seeds", "6,12"], capture_output=True, text=True, check=False)
+                               "--seeds", "4,9"], capture_output=True, text=True, check=False)
 
     def test_a_build_is_as_good_as_itself(self) -> None:
         done = self.compare(BUILD)
@@ -220,9 +220,25 @@ class Figures(unittest.TestCase):
         import figures
 
         loss = figures.Loss(1, "false alarms", 0, 9)
-        for line, reason in (("0.8.0 0.9.0 | false alarms | ^nodes | why", "why"), ("0.8.0 | false alarms | ^nodes | why", None),
-                             ("0.9.0 | events pruned | ^nodes | why", None), ("0.9.0 | false alarms | ^nods | why", None)):
+        for line, reason in (("0.8.0 0.9.0 | false alarms | 9 | ^nodes | why", "why"), ("0.8.0 | false alarms | 9 | ^nodes | why", None),
+                             ("0.9.0 | events pruned | 9 | ^nodes | why", None), ("0.9.0 | false alarms | 9 | ^nods | why", None),
+                             ("0.9.0 | false alarms | 8 | ^nodes | why", None)):
             self.assertEqual(figures.reason_to_accept(line, "0.9.0", loss), reason)
+
+    def test_only_a_lapse_counts_as_time_in_which_a_member_is_missed(self) -> None:
+        sys.path.insert(0, str(ROOT / "tests/benchmarks"))
+        import figures
+
+        for fault, missed_s in ("", 0), ("partition n1 | *\n", 4 * figures.SAMPLE_S / 3):
+            script = f"nodes 3\nat 60s publish n1\n{fault}at 400s expect member n1 n2 n3 heard on n1 n2 n3\nat 500s expect ready running\n"
+            self.assertEqual(figures.figures(BUILD / "cmd/gossip", script, 1)["s for which a node misses a living member"], missed_s)
+
+    def test_a_difference_counts_only_if_chance_hardly_makes_it(self) -> None:
+        sys.path.insert(0, str(ROOT / "tests/benchmarks"))
+        import figures
+
+        for old, new, is_chance in (0, 10, False), (6, 9, True), (10, 0, True):  # Runs of 15 with an unconfirmed write.
+            self.assertEqual(figures.is_chance(*([1] * count + [0] * (15 - count) for count in (old, new))), is_chance)
 
 
 if __name__ == "__main__":
