@@ -1,5 +1,6 @@
 #include "gossip/sync/review.h"
 
+#include "gossip/members/nat.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
@@ -9,7 +10,7 @@
 static bool is_unreviewed(const struct gossip_node *node, const struct peer *peer)
 {
     return peer_is_there(peer) && (peer->in_step_number != node->delivery || peer->is_following) &&
-           !presence_leaves_to_gateway(node, peer);
+           !nat_leaves_to_gateway(node, peer);
 }
 
 /* The peer that was compared longest ago. The watched one comes first, since that spares its check.

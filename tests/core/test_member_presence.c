@@ -141,7 +141,7 @@ GUARD(limited_member_cannot_feign_a_nat)
         peer_of(n1, n2)->has_unlimited = !is_limited;
         tell(n2, n1, MESSAGE_ADDRESSES, message,
              wire_encode_addresses(&hint, message, sizeof(message)));
-        assert_int_equal(n1->peers.hearing.lapses, !is_limited);
+        assert_int_equal(n1->nat.lapses, !is_limited);
     }
 }
 
@@ -153,7 +153,7 @@ GUARD(path_that_a_nat_had_closed_raises_no_doubt)
 
         halt(3);
         peer = peer_of(n1, n2);
-        n1->peers.hearing.has_closed = has_nat;
+        n1->nat.has_failed_test = has_nat;
         n1->peers.hearing.doubt = 0;
         peer->presence.quiet_ms = STORY_MINUTE_MS;
         peer->presence.unanswered = 2;

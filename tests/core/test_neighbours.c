@@ -76,9 +76,9 @@ GUARD(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it)
     halt(4);
     gateway = peer_of(n1, n4);
     pass(n1, STORY_MINUTE_MS);
-    n1->peers.hearing.gateway = gateway->number;
-    n1->peers.hearing.has_gateway = gateway->in_step = true;
-    peer_of(n1, n3)->presence.is_closed = true;
+    n1->nat.gateway = gateway->number;
+    n1->nat.has_gateway = gateway->in_step = true;
+    peer_of(n1, n3)->nat.is_closed = true;
     peer_of(n1, n3)->check_ms = gateway->check_ms = 0;
     note_list(1000, 1);
     assert_int_equal(peer_of(n1, n3)->check_ms, 0);

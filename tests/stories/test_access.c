@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "gossip/library/service.h"
-#include "gossip/members/presence.h"
+#include "gossip/members/nat.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/send/fitness.h"
 #include "gossip/sync/send/flow.h"
@@ -684,7 +684,7 @@ STORY(answer_is_cut_if_the_flows_are_full, .stores = IN_MEMORY, .seeds = SEEDS)
 STORY(late_gateway_does_not_take_a_slot, .stores = IN_MEMORY, .seeds = SEEDS)
 {
     struct world *world = begin(story, NODES, &quarter_megabit);
-    unsigned gateway = node_of(world, presence_gateway(core_of(world, SITE)));
+    unsigned gateway = node_of(world, nat_gateway(core_of(world, SITE)));
     uint64_t seq = story_have(world, SITE, SITE);
     unsigned holders = 0;
 

@@ -164,7 +164,7 @@ STORY(quiet_gateway_answers_with_its_list, .stores = IN_MEMORY, .seeds = 2, .is_
     struct gossip_node *node = node_of(world, WRITER);
 
     node->peers.items[peers_find_node(&node->peers, world_identity(world, GONE)->node)]
-        ->presence.is_closed = true;
+        ->nat.is_closed = true;
     node_of(world, HUB)->pace.tell_ms = node_of(world, HUB)->now_ms + STORY_HOUR_MS;
     await_news_of_death(world, 30 * STORY_SECOND_MS);
     story_end(story);
@@ -241,13 +241,13 @@ STORY(death_on_a_lan_is_no_sign_of_a_nat, .stores = IN_MEMORY, .seeds = 4)
     struct gossip_node *node = node_of(world, WRITER);
 
     node->peers.items[peers_find_node(&node->peers, world_identity(world, GONE)->node)]
-        ->presence.is_closed = true;
-    node->peers.hearing.has_closed = true;
+        ->nat.is_closed = true;
+    node->nat.has_failed_test = true;
     await_news_of_death(world, STORY_MINUTE_MS);
     world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
     for (unsigned i = 0; i < NODES; i++)
-        assert_true(i == GONE || !(node_of(world, i)->peers.hearing.has_closed ||
-                                   node_of(world, i)->pace.is_remote));
+        assert_true(i == GONE ||
+                    !(node_of(world, i)->nat.has_failed_test || node_of(world, i)->pace.is_remote));
     story_end(story);
 }
 
@@ -260,7 +260,7 @@ STORY(lan_stops_expecting_nats, .stores = IN_MEMORY, .seeds = 2, .is_dear = true
     struct gossip_node *node = node_of(world, WRITER);
 
     for (size_t i = 0; i < node->peers.count; i++)
-        node->peers.items[i]->fitness.leans_on_us = hub->peers.items[i]->fitness.leans_on_us = true;
+        node->peers.items[i]->nat.has_offered = hub->peers.items[i]->nat.has_offered = true;
     story_tells(world, WRITER, "so that it reviews its peers");
     world_run(world, 5 * STORY_SECOND_MS);
     assert_true(node->pace.has_near_nats);

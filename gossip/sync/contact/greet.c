@@ -13,6 +13,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
+#include "gossip/members/nat.h"
 #include "gossip/members/presence.h"
 #include "gossip/members/standing.h"
 #include "gossip/members/symptoms.h"
@@ -179,6 +180,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (absence_is_over_limit(node, peer))
         neighbours_pass_on_return(node, peer->certificate.node);
     liveness_note_met(node, peer);
+    nat_note_greeting(peer);
     peer_note_heard(peer, node->now_ms);
     if (peer->state != GOSSIP_PEER_ALIVE) {
         neighbours_note_alive(node, peer, has_restarted);

@@ -51,9 +51,6 @@ int fitness_send(struct gossip_node *node, struct peer *peer, struct forward_mes
 bool fitness_read(struct gossip_node *node, struct peer *peer, struct reader bytes,
                   struct forward_message *ret_message);
 
-/* The path to peer has lain idle for longer than a NAT allows, so its offers suggest none. */
-void fitness_note_open_path(struct peer *peer);
-
 enum forward_fitness fitness_own(const struct gossip_node *node);
 
 /* What peer has said, as far as that still counts. */

@@ -24,7 +24,7 @@
  *   3. A list names those that we hear or those that we miss, whichever are fewer, and has a bound.
  *   4. A list counts only if it came in a later box than the one before.
  *   5. If a peer misses a node that we hear, we ask that node soon: it may be gone, or lack events.
- *      If we leave that node to our gateway (members/presence.h), we ask the gateway.
+ *      If we leave that node to our gateway (members/nat.h), we ask the gateway.
  *   6. With more than 32 peers: when a node starts again after nobody has heard it, we strike it
  *      from the lists that miss it.
  *
