@@ -33,6 +33,17 @@ bool nat_has_failed_test(const struct gossip_node *node)
     return node->nat.has_failed_test;
 }
 
+bool nat_has_other_sign(const struct gossip_node *node, const struct peer *peer)
+{
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *other = node->peers.items[node->peers.met[i]];
+
+        if (other != peer && other->state == GOSSIP_PEER_ALIVE && other->nat.is_closed)
+            return true;
+    }
+    return nat_has_lapses(node);
+}
+
 /* Whether a NAT may be before this node at that time. */
 static bool may_have_nat(const struct gossip_node *node, uint64_t when_ms)
 {
@@ -199,14 +210,7 @@ void nat_note_unacked(struct gossip_node *node, struct peer *peer, uint64_t sent
 
 void nat_note_lost(struct gossip_node *node, const struct peer *lost)
 {
-    bool has_other = false;
-
-    for (size_t i = 0; i < node->peers.met_count && !has_other; i++) {
-        const struct peer *peer = node->peers.items[node->peers.met[i]];
-
-        has_other = peer->state == GOSSIP_PEER_ALIVE && peer->nat.is_closed;
-    }
-    if (lost->nat.is_closed && !peer_is_far(lost) && !has_other)
+    if (lost->nat.is_closed && !peer_is_far(lost) && !nat_has_other_sign(node, lost))
         node->nat.has_failed_test = false;
 }
 
