@@ -27,7 +27,8 @@ EARNS = {
     "LIGHT_PULLS": ("bytes", 1.1), "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
     "PAUSES": ("convergence", 1.05), "SLOW_LEAVING": ("convergence", 1.5), "EXCUSES": ("convergence", 1.5),
     "WIDE_START": ("convergence", 1.2), "WRITER_PATHS": ("wait", 1.5), "KEEPALIVES": ("latency", 3),
-    "SLOW_RACES": ("convergence", 1.1),
+    "SLOW_RACES": ("convergence", 1.1), "STRIKING": ("later bytes", 1.05), "WITHHOLDING": ("later bytes", 1.05),
+    "BARE_REQUESTS": ("later bytes", 1.2),
 }
 
 
@@ -47,6 +48,9 @@ def measure(museum, script, figure, seed, lacks):
         verdict = json.loads(done.stdout)
         if figure == "small latency":
             return small_latency(Path(folder) / "gossip-lab/latest")
+        if figure == "later bytes":  # Without the first minute, in which the nodes meet.
+            samples = map(json.loads, (Path(folder) / "gossip-lab/latest/samples.jsonl").read_text().splitlines())
+            return verdict["bytes"] - max(each["bytes"] for each in samples if each["what"] == "traffic" and each["time_ms"] < 60000)
         if figure == "wait":  # The script ends with a write that begins at a full minute, and waits for members.
             return verdict["end_ms"] % 60000
         return {"convergence": verdict["convergence_ms"], "latency": verdict["latency"]["p95_ms"], "bytes": verdict["bytes"]}[figure]
