@@ -3,6 +3,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/presence.h"
 #include "gossip/state/keepalive.h"
+#include "gossip/state/pace.h"
 #include "gossip/state/rtt.h"
 
 enum {
@@ -106,6 +107,21 @@ bool nat_leaves_to_gateway(const struct gossip_node *node, const struct peer *pe
     return (nat_has_lapses(node) || peer->nat.is_closed) && is_behind_gateway(node, peer);
 }
 
+static bool has_other_gateway(const struct gossip_node *node, const struct peer *peer)
+{
+    return node->nat.has_gateway && node->nat.gateway != peer->number;
+}
+
+bool nat_is_reported(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->state != GOSSIP_PEER_ALIVE || !has_other_gateway(node, peer))
+        return false;
+    if (peer->nat.is_closed || nat_has_lapses(node))
+        return true;
+    /* A link that has broken in one direction lets the peer's datagrams through. */
+    return peer->nat.waiting_ms != 0 && node->now_ms - peer->nat.waiting_ms > peer_patience(peer);
+}
+
 bool nat_is_expected(const struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.met_count && nat_gateway(node) != NULL; i++) {
@@ -178,10 +194,32 @@ void nat_note_greeting(struct peer *peer)
     peer->nat.is_closed = false;
 }
 
+/* Call this when nat_is_reported() may become true for some peer. */
+static void plan_reports(struct gossip_node *node)
+{
+    if (pace_counts_copies(node))
+        reports_resume(node);
+}
+
+void nat_note_request(struct gossip_node *node, struct peer *peer)
+{
+    if (peer->nat.waiting_ms == 0)
+        peer->nat.waiting_ms = node->now_ms;
+    if (has_other_gateway(node, peer))
+        plan_reports(node);
+}
+
+void nat_note_told(struct peer *peer)
+{
+    peer->nat.waiting_ms = 0;
+}
+
 void nat_note_closed(struct gossip_node *node, struct peer *peer)
 {
     if (!nat_may_be_closed(node, peer))
         return;
+    if (!peer->nat.is_closed)
+        plan_reports(node);
     peer->nat.is_closed = true;
     node->nat.has_failed_test = true;
 }
@@ -223,8 +261,11 @@ void nat_note_lapse(struct gossip_node *node, const struct peer *peer)
     nat->lapses += nat->lapses == 0 || nat->lapsed != peer->number;
     nat->lapsed = peer->number;
     nat->lapsed_ms = node->now_ms;
-    if (nat->lapses >= LAPSES_OF_NAT && presence_find_join(node) != NO_PEER)
-        nat->lapses_end_ms = node->now_ms + LAPSES_KEPT_MS;
+    if (nat->lapses < LAPSES_OF_NAT || presence_find_join(node) == NO_PEER)
+        return;
+    if (!nat_has_lapses(node))
+        plan_reports(node);
+    nat->lapses_end_ms = node->now_ms + LAPSES_KEPT_MS;
 }
 
 void nat_note_offer(struct peer *peer)

@@ -67,8 +67,7 @@ static void explain_received(const struct subject *subject, const struct api_wai
         text_print(ret_text, " (this node knows of only %zu)", subject_count_others(subject));
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
-            (member.has && !(wait->is_direct && member.is_reported) &&
-             gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))
+            host_has_receipt(subject->gossip, i, wait->dot, wait->is_direct))
             continue;
         if (named++ < NAMED_MAX)
             text_print(ret_text, "%s %s", named == 1 ? ": no receipt from" : ",", member.name);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/members/holdings.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
@@ -154,7 +155,9 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (peer->state != GOSSIP_PEER_ALIVE || peer->boot_id != boot_id)
         liveness_forget_goodbye(peer);
     symptoms_note_proven(peer, boot_id);
-    if (peer->holdings.is_reported)
+    if (peer->state == GOSSIP_PEER_ALIVE)
+        holdings_drop_reports(peer);
+    else if (peer->holdings.is_reported)
         peer_forget_holdings(peer);
     /* The path to a peer includes our own line, and the peer's may be as slow. */
     if (!peer->has_boot)

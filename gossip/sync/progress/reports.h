@@ -19,6 +19,9 @@
  *   Absent          Nobody has heard the member for longer than its limit (members/absence.h).
  *                   We ask ever more rarely, at last every half hour.
  *
+ * An alive member can be out of reach too, if its path has closed (members/nat.h). Then the gateway
+ * is its informant, and is asked only while the member may lack events.
+ *
  * A node also asks between rounds if pruning or a writer waits for a member. Before it removes a
  * silent member, it asks all neighbours: a "survey".
  *
@@ -32,6 +35,7 @@
  *      it is answered only if both nodes have the same records.
  *   5. A report is unsigned, and a lying neighbour can make us prune early. So the only copy of an
  *      event is kept until a receipt, not a report, confirms another copy.
+ *   6. As soon as a member tells us itself what it has, its word replaces all reports.
  *
  * reports_check() asserts what rules 1 to 4 mean for the state.
  */
