@@ -16,6 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 SEEDS = 1, 2, 3
+# Without this rule, another datagram often opens the path by chance, so only some seeds show the loss.
+MORE_SEEDS = {"KEEPALIVES": range(1, 21)}
 # For each rule: the figure, and by what factor it must at least be worse. The time is virtual, so every machine agrees.
 EARNS = {
     "SEEKING": ("convergence", 3), "SLOTS": ("convergence", 2), "FORWARDERS": ("latency", 5), "GAUGE": ("latency", 2),
@@ -60,7 +62,7 @@ def main(museum, tree):
     def judge(rule):
         figure, least = EARNS[rule]
         having, lacking = (statistics.mean(measure(museum, tree / f"tests/museum/rules/{rule}.lab", figure, seed, lacks)
-                                           for seed in SEEDS) for lacks in ("", rule))
+                                           for seed in MORE_SEEDS.get(rule, SEEDS)) for lacks in ("", rule))
         print(f"{rule}: {figure} {having:.0f}, and {lacking:.0f} without it; the factor must be {least}", flush=True)
         return lacking >= least * having
 
