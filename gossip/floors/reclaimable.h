@@ -29,8 +29,9 @@ int reclaimable_is_kept(struct gossip_node *node, struct author *author,
                         const struct excerpt *kept);
 void reclaimable_forget_copies(struct gossip_node *node);
 
-/* Call this for each copy that goes below the floor. */
-void reclaimable_note_copy(struct gossip_node *node, const uint8_t *original);
+/* Call this for each copy that a slice plans to pass. No work is due until that slice is saved. */
+void reclaimable_note_copy(struct gossip_node *node, const uint8_t *original,
+                           struct gossip_dot copy);
 
 /* reclaimable_work() checks a part of a branch for copies, or removes a branch that is fully
  * copied. Call it only if reclaimable_has_work(). */

@@ -219,6 +219,38 @@ STORY(volume_that_lacks_room_says_how_much, .stores = ON_SQLITE, .seed = 1)
     story_end(story);
 }
 
+/* The first slice passes the copies that have mended the fork, and the limit refuses it. That must
+ * not look like progress. */
+STORY(limit_after_a_mended_fork, .stores = ON_SQLITE, .seed = 1)
+{
+    begin_limited(story, 0);
+    write_keys("early", 300, 300, 4);
+    story_meet(world);
+    world_stop(world, PEER);
+    world_backup(world, PEER);
+    for (unsigned branch = 0; branch < 2; branch++) {
+        world_start(world, PEER);
+        for (unsigned i = 0; i < 3; i++) {
+            struct gossip_publication put = put_of(branch == 0 ? "before" : "after", i, 8);
+
+            assert_int_equal(world_tell_with(world, PEER, &put), GOSSIP_OK);
+        }
+        story_meet(world);
+        if (branch == 0) {
+            world_kill(world, PEER, VIRTUAL_DAMAGE_NONE);
+            assert_true(world_restore(world, PEER));
+            story_part_all(world);
+        }
+    }
+    assert_non_null(world_gossip(world, OWNER)->node->authors.cut);
+    write_keys("late", 300, 300, 4);
+    write_keys("state", 2400, HOT_KEYS, 4000);
+    story_meet(world);
+    restart_with(2 * (uint64_t)LIMIT);
+    require_writes();
+    story_end(story);
+}
+
 /* The node ends at a sync, which has saved what the seed decides. Then the power fails. */
 STORY(crash_at_any_sync_loses_nothing, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
