@@ -211,7 +211,8 @@ void nat_note_request(struct gossip_node *node, struct peer *peer)
 
 void nat_note_told(struct peer *peer)
 {
-    peer->nat.waiting_ms = 0;
+    if (peer->holdings.has_receipt) /* Else we still lack its flags. */
+        peer->nat.waiting_ms = 0;
 }
 
 void nat_note_closed(struct gossip_node *node, struct peer *peer)

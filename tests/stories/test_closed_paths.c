@@ -144,6 +144,32 @@ STORY(nodes_prune_around_a_broken_link_and_after_it_has_healed, .stores = ON_SQL
     story_end(story);
 }
 
+static bool writer_has_pruned(struct world *world)
+{
+    struct gossip_pruned pruned;
+
+    world_ask_members(world, WRITER);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(world_prune(world, WRITER, &keep_none, &pruned), GOSSIP_OK);
+    return pruned.events > 0;
+}
+
+/* The other node's digests arrive, but only the hub can tell whether it takes a floor. */
+STORY(node_prunes_although_it_never_got_a_receipt_over_a_one_way_link, .stores = ON_SQLITE,
+      .seeds = 12)
+{
+    struct world *world = begin_quiet(story, 4, (struct virtual_link){.latency_ms = LAN_MS}, 0, "");
+
+    world_run(world, STORY_MINUTE_MS);
+    world_cut(world, WRITER, OTHER);
+    world_run(world, 4 * (uint64_t)STORY_MINUTE_MS);
+    for (unsigned i = 0; i < 4; i++) {
+        write_for_all(world);
+        assert_true(writer_has_pruned(world));
+    }
+    story_end(story);
+}
+
 static bool others_have_the_event(struct world *world)
 {
     for (unsigned i = OTHER; i < world_nodes(world); i++) {

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
-#include "gossip/members/holdings.h"
 #include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
 #include "gossip/members/nat.h"

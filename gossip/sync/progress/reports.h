@@ -35,7 +35,7 @@
  *      it is answered only if both nodes have the same records.
  *   5. A report is unsigned, and a lying neighbour can make us prune early. So the only copy of an
  *      event is kept until a receipt, not a report, confirms another copy.
- *   6. As soon as a member tells us itself what it has, its word replaces all reports.
+ *   6. As soon as a member sends us a receipt, its word replaces all reports.
  *
  * reports_check() asserts what rules 1 to 4 mean for the state.
  */
