@@ -69,6 +69,7 @@ struct quota {
     enum blockage blockage;
     uint64_t blocked_at; /* The revision_of() the store when a slice last failed. */
     uint64_t blocked_ms; /* Until then, pruning is tried again only with another revision. */
+    bool awaits_count;   /* The values were still being counted when that slice failed. */
 
     /* A limit that is new or lower. */
     bool has_fitted; /* The store has been at or below its level in this process. */
