@@ -115,11 +115,27 @@ GUARD(narrow_peer_is_awaited_although_nothing_comes)
     }
 }
 
+GUARD(store_above_its_limit_judges_a_delete_without_its_values_unless_asked_not_to)
+{
+    for (int is_complete = 0; is_case(is_complete, 2); is_complete++) {
+        const struct publish_terms terms = {
+            .key = "k", .deletes = true, .is_conditional = true, .needs_values = is_complete};
+
+        halt(2);
+        n1->readiness.supply = SUPPLY_LACKING;
+        assert_false(readiness_may_judge(n1, &terms));
+        n1->space.soft_limit = 1;
+        n1->space.is_at_limit = true;
+        assert_int_equal(readiness_may_judge(n1, &terms), !is_complete);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(narrow_peer_is_awaited_although_nothing_comes),
         GUARD_TEST(each_fact_has_its_weight),
+        GUARD_TEST(store_above_its_limit_judges_a_delete_without_its_values_unless_asked_not_to),
         GUARD_TEST(verdict_names_its_rule),
         GUARD_TEST(peer_on_another_branch_counts_as_not_answering),
         GUARD_TEST(first_node_stops_serving_at_an_answer_with_more),

@@ -156,6 +156,25 @@ STORY(first_to_meet_after_a_heal_passes_events_on, .stores = IN_MEMORY, .seeds =
     story_end(story);
 }
 
+/* Many have told that they miss the member, but it lives, and only a list gets its events passed
+ * on. */
+STORY(last_to_lose_a_living_member_still_tells_its_list, .stores = IN_MEMORY, .seeds = 2,
+      .is_dear = true)
+{
+    enum { NODES = 40, FIRST = 10, LAST = FIRST + 8 };
+    struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
+
+    for (unsigned i = FIRST; i <= LAST; i++) {
+        story_unlink(world, GONE, i);
+        story_tells(world, i, "finds the link broken");
+        world_run(world, STORY_MINUTE_MS);
+    }
+    for (unsigned i = LAST + 1; i < NODES; i++)
+        assert_int_equal(peer_with(world_gossip(world, i), key_of(world, LAST))->spread.id_count,
+                         1);
+    story_end(story);
+}
+
 /* The hub hears of the death from six others, before it would tell anybody. */
 STORY(quiet_gateway_answers_with_its_list, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {

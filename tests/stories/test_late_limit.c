@@ -174,12 +174,14 @@ STORY(deleting_values_that_do_not_fit_is_a_way_out, .stores = ON_SQLITE, .seed =
         begin_limited(story, 0);
         write_keys("stays", cases[i].staying, cases[i].staying, cases[i].size);
         write_keys("goes", cases[i].going, cases[i].going, cases[i].size);
+        write_keys("gone", 1, 1, 0);
         story_meet(world);
         restart_with(LIMIT);
         world_run(world, STORY_MINUTE_MS);
         used = room_now().used;
         assert_int_equal(try_key("after", 0, 1), GOSSIP_ERR_FULL);
         write_keys("absent", 500, 500, 0);
+        assert_int_equal(try_key("gone", 0, 0), GOSSIP_ERR_FULL);
         assert_int_equal(room_now().used, used);
         assert_in_range(count_pruned(), 0, 1);
         assert_int_equal(host_room(world_gossip(world, OWNER)).volume_lacks, 0);
