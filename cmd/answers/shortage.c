@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/answers/health.h"
+#include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/units.h"
 #include "gossip/base/least.h"
@@ -70,6 +71,22 @@ static bool is_held_by_member(const struct subject *subject)
     return false;
 }
 
+/* Whether waiting for another member is pointless, because those that could take a copy run. */
+static bool all_holders_run(const struct subject *subject, bool is_limited)
+{
+    struct gossip_member member;
+    size_t count = 0;
+
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
+        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE || (is_limited && member.writes))
+            continue;
+        if (members_is_out_of_reach(subject, i))
+            return false;
+        count++;
+    }
+    return count > 0;
+}
+
 static struct shown_full explain_limit(const struct subject *subject,
                                        const struct gossip_room *room)
 {
@@ -80,7 +97,13 @@ static struct shown_full explain_limit(const struct subject *subject,
     bool can_raise = limit_most(subject, room) >=
                      most(most(room->limit, room->files) / 2 * 3, room->limit_needed / 3);
     struct gossip_member self;
+    bool is_limited = subject_member(subject, own, &self) && self.writes;
+    struct shown_full crowded = SHOWN_AT_LIMIT(
+        can_raise, "--store-max leaves no room beside values and other files",
+        "move other files out of the node's directory, write smaller events, or ", "");
 
+    if (more.others_in_the_way > 0)
+        return crowded;
     if (more.volume_lacks > 0)
         return SHOWN_FULL(
             "the store is above --store-max, and its volume lacks the room to prune it",
@@ -88,7 +111,12 @@ static struct shown_full explain_limit(const struct subject *subject,
     if (more.is_pruning_down)
         return SHOWN_FULL("the store is above --store-max, and is being pruned down to it",
                           "try again in a moment");
-    if (room->kept == GOSSIP_KEPT_ONLY_COPY && subject_member(subject, own, &self) && self.writes)
+    if (room->kept == GOSSIP_KEPT_ONLY_COPY && all_holders_run(subject, is_limited))
+        return SHOWN_AT_LIMIT(
+            can_raise, "the store is at --store-max, and no other member has its oldest event",
+            "the other members run, so look at their `gossip status`; if they are full too, ",
+            " here or at one of them");
+    if (room->kept == GOSSIP_KEPT_ONLY_COPY && is_limited)
         return SHOWN_AT_LIMIT(
             can_raise,
             "the store is at --store-max, and no unlimited member has confirmed its oldest event",
@@ -106,9 +134,7 @@ static struct shown_full explain_limit(const struct subject *subject,
                               "start the node that has forked, or ",
                               "; if you remove that node, its contested writes are lost");
     if (room->values < room->limit / 8)
-        return SHOWN_AT_LIMIT(
-            can_raise, "--store-max leaves no room beside values and other files",
-            "move other files out of the node's directory, write smaller events, or ", "");
+        return crowded;
     /* Deletes at other nodes come after the puts that do not fit here. */
     if (!more.is_over && host_health(subject->gossip, own, &health) == GOSSIP_OK &&
         health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
@@ -243,6 +269,8 @@ const char *cause_of_limit(const struct subject *subject, struct telling *tellin
     }
     if (room.values + room.forks <= room.values_most / 5 * 4)
         return NULL;
+    if (host_room(subject->gossip).others_in_the_way > 0)
+        return NULL; /* The values are not to blame, and cause_of_read_only() says what is. */
     text_print(&telling->cause, "values take about %s", units_write_size(room.values).text);
     if (room.forks > 0)
         text_print(&telling->cause, " and the events of forks %s",
@@ -282,13 +310,17 @@ static uint64_t find_keep(const struct subject *subject, const struct gossip_roo
 const char *cause_of_read_only(const struct subject *subject, struct telling *telling)
 {
     struct shown_full full = shortage_explain(subject);
-    uint64_t lacks = host_room(subject->gossip).volume_lacks;
+    struct host_room more = host_room(subject->gossip);
     struct gossip_room room;
     uint64_t keep;
 
     text_print(&telling->cause, "%s, so the node takes no writes", full.cause);
+    if (more.others_in_the_way > 0)
+        text_print(&telling->cause, "; the other files take %s, and the node keeps its events",
+                   units_write_size(more.others_in_the_way).text);
     if (strcmp(full.remedy, VOLUME_REMEDY) == 0) {
-        text_print(&telling->step, "free %s on the node's volume", units_write_size(lacks).text);
+        text_print(&telling->step, "free %s on the node's volume",
+                   units_write_size(more.volume_lacks).text);
         return GOES_ON;
     }
     if (strcmp(full.remedy, FULL_DISK_REMEDY) != 0)

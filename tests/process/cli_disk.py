@@ -99,6 +99,34 @@ class DiskTest(RetentionFixture):
         self.up("b", *LIMIT, join=a)
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
 
+    def test_a_stray_file_costs_no_history(self):
+        self.pair(*LIMIT)
+        self.write_all("a", 100, 10)
+        self.do("a", "put", "--received-by", "1", "k", "v")
+        stray = os.path.join(self.path("a"), "copy")
+        with open(stray, "wb") as file:
+            file.write(os.urandom(5_000_000))
+        status = self.status_with("move other files out")
+        self.assertEqual(("other files take 5 MB" in status, "delete values" in status), (True, False), status)
+        self.assertIn("move other files out", self.call("a", "put", "k", "w").err)
+        os.remove(stray)
+        self.wait_for_writes()
+        self.assertEqual(self.one("a", "status")["floor"]["events"], 0)
+
+    def test_advice_asks_for_no_member_that_runs(self):
+        a, b = self.pair()
+        a.end()
+        b.end()
+        for name in "a", "b":
+            node = self.up(name)
+            self.do(name, "publish", "--lines", stdin=(b"x" * 5000 + b"\n") * 1000)
+            node.end()
+        a = self.up("a", *LIMIT)
+        self.assertIn("bring another member back, or raise the limit", self.status_with("no other member has"))
+        self.up("b", *LIMIT, join=a)
+        self.assertNotIn("bring another member back", self.status_with("the other members run"))
+        self.assertIn("raise the limit", self.call("a", "put", "k", "v").err)
+
     def test_limit_keeps_values(self):
         a, _ = self.pair(*LIMIT)
         taken = []
