@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 
 enum { SECOND_MS = 1000 };
@@ -119,8 +120,9 @@ static void add_next(struct plan *plan, struct splitmix *lots, struct action *ac
         plan->wild_ms = action->at_ms;
 }
 
-/* A machine is set back unnoticed and writes on, when others may have pruned what it forgot. */
-static void draw_late_fork(struct plan *plan, struct splitmix *lots)
+/* A machine is set back unnoticed and writes on, when others may have pruned what it forgot.
+ * Returns when it is back among them. */
+static uint64_t draw_late_fork(struct plan *plan, struct splitmix *lots)
 {
     struct action action = draw_action(plan, lots, ACTION_BACKUP);
 
@@ -131,6 +133,7 @@ static void draw_late_fork(struct plan *plan, struct splitmix *lots)
     add_next(plan, lots, &action, ACTION_START, 0);
     add_next(plan, lots, &action, ACTION_PUBLISH, SECOND_MS);
     add_next(plan, lots, &action, ACTION_REJOIN, 30 * SECOND_MS);
+    return action.at_ms;
 }
 
 /* A node that is cut off evicts a member whose newer events the others may prune. */
@@ -174,6 +177,28 @@ void plan_draw_retention(struct plan *plan, uint64_t seed)
         draw_late_fork(plan, &lots);
     if (plan->options.absent_ms > 0 && one_in(&lots, 6))
         draw_lagging_eviction(plan, &lots);
+}
+
+void plan_shifts(struct plan *plan, uint64_t seed)
+{
+    struct splitmix lots = {seed ^ UINT64_C(0x7368696674)};
+    uint64_t shift_ms = plan->options.absent_ms > 0 ? plan->options.absent_ms / 2 : 30 * SECOND_MS;
+    struct action action = draw_action(plan, &lots, ACTION_BACKUP);
+    unsigned last = plan->options.nodes - 1;
+
+    if (plan->options.nodes < 3 || !one_in(&lots, 4))
+        return;
+    action.node = last;
+    plan_add(plan, &action);
+    for (uint64_t turns = splitmix_between(&lots, 3, 8); turns > 0; turns--) {
+        add_next(plan, &lots, &action, ACTION_PUBLISH, shift_ms / 4);
+        add_next(plan, &lots, &action, ACTION_STOP, shift_ms);
+        if (action.node == last && one_in(&lots, 4))
+            add_next(plan, &lots, &action, ACTION_RESTORE, 0);
+        action.node = action.node == last ? last - 1 : last;
+        add_next(plan, &lots, &action, ACTION_START, SECOND_MS);
+    }
+    plan_sort(plan);
 }
 
 void plan_remove(struct plan *plan)
@@ -263,8 +288,12 @@ void plan_small_disks(struct plan *plan, uint64_t seed)
         struct action limit = {.kind = ACTION_LIMIT, .number = plan->options.store_max};
 
         limit.at_ms = splitmix_between(&lots, plan->wild_ms / 2, plan->wild_ms - 1);
-        plan_add(plan, &limit);
         plan->options.store_max *= one_in(&lots, 2) ? 0 : 2;
+        if (one_in(&lots, 2)) { /* By then a fork has been mended. */
+            limit.at_ms = most(limit.at_ms, draw_late_fork(plan, &lots) + 20 * SECOND_MS);
+            plan->wild_ms = most(plan->wild_ms, limit.at_ms + 10 * SECOND_MS);
+        }
+        plan_add(plan, &limit);
         plan->options.has_reserve = true;
         plan->retention =
             (struct gossip_retention){.size = sizeof(plan->retention), .keep_events = 1000000};
