@@ -170,6 +170,34 @@ STORY(node_prunes_although_it_never_got_a_receipt_over_a_one_way_link, .stores =
     story_end(story);
 }
 
+/* The writer and the other node never run together. In the end the other returns from a backup. */
+STORY(members_in_shifts_count_for_each_other_through_the_hub, .stores = ON_SQLITE, .seeds = 4)
+{
+    struct world *world = begin_quiet(
+        story, 3, (struct virtual_link){.latency_ms = story->seed % 2 ? FAR_MS : LAN_MS}, 0,
+        "keep = 1\n");
+    struct gossip_dot dot;
+
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, OTHER);
+    world_backup(world, OTHER);
+    for (unsigned i = 0; i < 20; i++)
+        story_tells(world, WRITER, "by day");
+    dot = world_last_result(world, WRITER).dot;
+    for (unsigned on = OTHER; on >= WRITER; on--) {
+        world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
+        world_stop(world, WRITER + OTHER - on);
+        world_start(world, on);
+    }
+    assert_true(world_run_until(world, all_have_pruned, 3 * (uint64_t)STORY_MINUTE_MS));
+    assert_int_equal(gossip_received_by(world_gossip(world, WRITER), dot), 2);
+    assert_int_equal(gossip_received_directly_by(world_gossip(world, WRITER), dot), 1);
+    assert_true(world_restore(world, OTHER));
+    world_start(world, OTHER);
+    assert_true(world_run_until(world, story_in_step, 10 * (uint64_t)STORY_MINUTE_MS));
+    story_end(story);
+}
+
 static bool others_have_the_event(struct world *world)
 {
     for (unsigned i = OTHER; i < world_nodes(world); i++) {

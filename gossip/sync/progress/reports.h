@@ -22,6 +22,9 @@
  * An alive member can be out of reach too, if its path has closed (members/nat.h). Then the gateway
  * is its informant, and is asked only while the member may lack events.
  *
+ * Members that work in shifts never run together. So if we have not heard a member since our start,
+ * we also take what it has told a neighbour itself before it went off.
+ *
  * A node also asks between rounds if pruning or a writer waits for a member. Before it removes a
  * silent member, it asks all neighbours: a "survey".
  *
