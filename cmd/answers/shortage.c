@@ -114,8 +114,7 @@ static struct shown_full explain_limit(const struct subject *subject,
     if (room->kept == GOSSIP_KEPT_ONLY_COPY && all_holders_run(subject, is_limited))
         return SHOWN_AT_LIMIT(
             can_raise, "the store is at --store-max, and no other member has its oldest event",
-            "the other members run, so look at their `gossip status`; if they are full too, ",
-            " here or at one of them");
+            "all members run, so unless one is still catching up, ", "");
     if (room->kept == GOSSIP_KEPT_ONLY_COPY && is_limited)
         return SHOWN_AT_LIMIT(
             can_raise,

@@ -124,7 +124,7 @@ class DiskTest(RetentionFixture):
         a = self.up("a", *LIMIT)
         self.assertIn("bring another member back, or raise the limit", self.status_with("no other member has"))
         self.up("b", *LIMIT, join=a)
-        self.assertNotIn("bring another member back", self.status_with("the other members run"))
+        self.assertNotIn("bring another member back", self.status_with("all members run"))
         self.assertIn("raise the limit", self.call("a", "put", "k", "v").err)
 
     def test_limit_keeps_values(self):
