@@ -98,12 +98,10 @@ static struct shown_full explain_limit(const struct subject *subject,
                      most(most(room->limit, room->files) / 2 * 3, room->limit_needed / 3);
     struct gossip_member self;
     bool is_limited = subject_member(subject, own, &self) && self.writes;
-    struct shown_full crowded = SHOWN_AT_LIMIT(
-        can_raise, "--store-max leaves no room beside values and other files",
-        "move other files out of the node's directory, write smaller events, or ", "");
 
     if (more.others_in_the_way > 0)
-        return crowded;
+        return SHOWN_AT_LIMIT(can_raise, "--store-max leaves no room beside other files",
+                              "move other files out of the node's directory, or ", "");
     if (more.volume_lacks > 0)
         return SHOWN_FULL(
             "the store is above --store-max, and its volume lacks the room to prune it",
@@ -133,7 +131,9 @@ static struct shown_full explain_limit(const struct subject *subject,
                               "start the node that has forked, or ",
                               "; if you remove that node, its contested writes are lost");
     if (room->values < room->limit / 8)
-        return crowded;
+        return SHOWN_AT_LIMIT(
+            can_raise, "--store-max leaves no room beside values and other files",
+            "move other files out of the node's directory, write smaller events, or ", "");
     /* Deletes at other nodes come after the puts that do not fit here. */
     if (!more.is_over && host_health(subject->gossip, own, &health) == GOSSIP_OK &&
         health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
@@ -315,7 +315,7 @@ const char *cause_of_read_only(const struct subject *subject, struct telling *te
 
     text_print(&telling->cause, "%s, so the node takes no writes", full.cause);
     if (more.others_in_the_way > 0)
-        text_print(&telling->cause, "; the other files take %s, and the node keeps its events",
+        text_print(&telling->cause, "; the other files take %s, so pruning would not help",
                    units_write_size(more.others_in_the_way).text);
     if (strcmp(full.remedy, VOLUME_REMEDY) == 0) {
         text_print(&telling->step, "free %s on the node's volume",
