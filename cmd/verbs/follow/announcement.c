@@ -69,6 +69,8 @@ static enum action decide_up(const struct announcement *announcement, const stru
         return ACTION_PUT;
     if (is_right)
         return ACTION_RENEW;
+    if (reading->newest == ORIGIN_OUTDATED && strcmp(reading->author, announcement->author) != 0)
+        return ACTION_PUT_ANEW;
     /* Of two rivals that have written at once, only the one with the older value gives way. */
     if (reading->values.count == 0 || reading->newest == ORIGIN_CURRENT)
         return ACTION_RESTORE;
@@ -128,6 +130,7 @@ void announcement_remember(struct announcement *announcement, struct reading *re
     uint64_t forget_ms = reading->time_ms + announcement->interval_ms * MEMORY_ROUNDS;
 
     announcement->reached = announcement->goal;
+    take_string(&announcement->author, &reading->author);
     if (is_dispute(action)) {
         announcement->disputes =
             reading->time_ms < announcement->disputes_ms ? announcement->disputes + 1 : 1;
@@ -152,5 +155,6 @@ void announcement_note_write(struct announcement *announcement)
 
 void announcement_clear(struct announcement *announcement)
 {
+    free(announcement->author);
     free(announcement->own_context);
 }

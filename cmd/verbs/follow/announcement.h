@@ -35,6 +35,7 @@ enum action {
     ACTION_NONE,
     ACTION_PUT,
     ACTION_RENEW,    /* Puts the value again before its ttl ends. */
+    ACTION_PUT_ANEW, /* Puts it again, because the node has a new epoch or key. */
     ACTION_RESTORE,  /* Puts it again after a delete, or to end a conflict that it leads. */
     ACTION_OVERRULE, /* Puts it over another writer's value: a dispute. */
     ACTION_DELETE,
@@ -57,6 +58,7 @@ struct announcement {
     unsigned disputes;    /* Corrections of another writer, */
     uint64_t disputes_ms; /* which we forget at this time. */
     uint64_t twin_ms;     /* We have deleted a copy. Until then, another one is a twin's. */
+    char *author;         /* As which the node wrote in the last round that has succeeded. */
     char *own_context;    /* Of a read since our last write that has shown only our value. */
 };
 
