@@ -176,6 +176,20 @@ class VerdictTest(labs.LabTest):
                 self.play("nodes 2\n" + script + "\n")
                 self.assertEqual(self.warnings(), expected)
 
+    def test_the_summary_tells_of_late_writes(self):
+        apart = 'at 1s put n1 "k" "1"\nat 2s partition n1 | n2\nat 3s kill n1 for 1s\n'
+        for script, expected in {
+                apart + 'at 5s put n1 "k" "2"\nat 9s heal': r"n1 makes its write of 5.000 s \(line 5\): it waited for a peer after its restart.*\n\n",
+                apart + "at 5s publish n1 3\nat 9s heal": r"\(line 5\).*\n +\.\.\.  2 more\n",
+                "config * alone-after = 1s\n" + apart + "at 5s publish n1\nat 9s heal": None,
+                "at 5s disk n1 slow 2s\npublish n1": "it waited for its disk",
+                'at 5s put n1 "k" "1"\nput n1 "k" "2" if-absent\nat 9s put n1 "k" "3"': None,
+                "at 5s kill n2\npublish n1 received-by 1\nat 30s publish n1": None}.items():
+            with self.subTest(script=script):
+                out = self.lab("run", self.write("nodes 2\n" + script + "\nexpect converged within 1m\n"))[0]
+                self.assertEqual("What was written late" in out, bool(expected), out)
+                self.assertRegex(out, expected or "ok")
+
     def test_warnings_are_shown_everywhere(self):
         name = self.write("nodes 2\nconfig * payload-max = 1KiB\npublish * of 2KiB\nexpect no-loss\n")
         for arguments, count in ((name,), 2), ((name, "--seeds", "1..3"), 6), ((name, name), 2):
