@@ -1,6 +1,6 @@
 /*
  * The promise of `gossip announce`, over drawn histories. A model of one key stands in for the
- * node.
+ * node. Its writes never fail, and the verb's last delete is left to cli_announce.py.
  */
 #include "cmd/verbs/follow/announcement.h"
 
@@ -21,6 +21,7 @@ enum {
     UP_DESPITE_FAILURES_WITHIN = 90,
     QUIET_ROUNDS = 200,
     RIVAL_WRITES_LEAST = 4,
+    RIVAL_PAUSE_ROUNDS = 65, /* After so long, a rival has not kept writing. */
 };
 
 struct held {
@@ -29,6 +30,7 @@ struct held {
     unsigned epoch;
     bool has_our_data;
     uint64_t ttl_ms;
+    uint64_t put_ms;
 };
 
 static struct model {
@@ -40,7 +42,8 @@ static struct model {
     bool is_away;
     struct check check;
     struct announcement rules;
-    unsigned rival_writes; /* Since the announcer's start. */
+    unsigned rival_writes; /* Since the announcer's start, without a pause. */
+    unsigned calm_rounds;
     enum action last;
 } model;
 
@@ -49,7 +52,24 @@ static void hold(struct held value)
     assert_true(model.count < VALUES_MAX);
     memmove(model.held + 1, model.held, model.count++ * sizeof(value));
     value.number = ++model.writes;
+    value.put_ms = model.now_ms;
     model.held[0] = value;
+}
+
+/* Removes the values that a context covers, and those that have expired. */
+static void drop(unsigned long covered, bool is_delete)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < model.count; i++) {
+        struct held value = model.held[i];
+
+        if (value.number <= covered)
+            assert_true(!is_delete || value.node == 0 || value.has_our_data);
+        else if (value.ttl_ms == 0 || model.now_ms < value.put_ms + value.ttl_ms)
+            model.held[kept++] = value;
+    }
+    model.count = kept;
 }
 
 /* As after `kill -9`, the key stays as it is. */
@@ -91,6 +111,10 @@ static enum action run_round(bool passes)
     enum action action;
 
     model.now_ms += INTERVAL_MS;
+    drop(0, false);
+    model.calm_rounds += !model.is_away;
+    if (model.calm_rounds > RIVAL_PAUSE_ROUNDS)
+        model.rival_writes = 0;
     check_judge(&model.check, passes);
     if (!announcement_follow(&model.rules, &model.check) || model.is_away)
         return ACTION_NONE;
@@ -100,15 +124,14 @@ static enum action run_round(bool passes)
     if (is_write(action)) {
         unsigned long covered = strtoul(announcement_context(&model.rules, &reading), NULL, 10);
 
-        while (model.count > 0 && model.held[model.count - 1].number <= covered)
-            model.count--;
+        drop(covered, model.rules.goal != GOAL_UP);
         if (model.rules.goal == GOAL_UP)
             hold((struct held){0, 0, model.epoch, true, model.rules.ttl_ms});
         announcement_note_write(&model.rules);
     }
     if (action == ACTION_YIELD)
         assert_in_range(model.rival_writes, RIVAL_WRITES_LEAST, UINT32_MAX);
-    else if (action != ACTION_CANNOT_DELETE)
+    else
         announcement_remember(&model.rules, &reading, action);
     free(reading.values.context);
     free(reading.author);
@@ -125,12 +148,11 @@ static void write_as_another(uint64_t *random)
         return;
     hold((struct held){0, (unsigned)random_below(random, 2), model.epoch, random_below(random, 2)});
     model.rival_writes++;
+    model.calm_rounds = 0;
     if (model.count > 1 && random_below(random, 2) == 0) { /* It has the older stamp. */
         struct held newest = model.held[1];
 
-        model.held[1] = (struct held){newest.number, model.held[0].node, model.held[0].epoch,
-                                      model.held[0].has_our_data};
-        newest.number = model.writes;
+        model.held[1] = model.held[0];
         model.held[0] = newest;
     }
 }
@@ -173,12 +195,12 @@ static void require_listed(void)
     assert_int_equal(model.held[0].ttl_ms, model.rules.ttl_ms);
 }
 
-/* A value that no delete can reach alone stays, and the verb says so. It goes once a twin beside it
- * is forgotten. */
+/* The verb says so if it leaves a twin's value, or one that no delete can reach alone. */
 static void require_unlisted(void)
 {
     for (size_t i = 0; i < model.count && model.last != ACTION_CANNOT_DELETE; i++)
-        assert_false(model.held[i].node == 0 && model.held[i].has_our_data);
+        assert_true(!model.held[i].has_our_data ||
+                    (model.held[i].node != 0 && model.last == ACTION_LEAVE_TWIN));
     assert_true(model.last != ACTION_CANNOT_DELETE || model.count > 1);
 }
 
@@ -196,6 +218,7 @@ static void test_entry_comes_to_equal_the_check_and_the_writes_stop(void **state
     for (unsigned history = 0; history < histories; history++) {
         unsigned each = ends[history % 3].fails_each;
         unsigned within = ends[history % 3].within;
+        unsigned renewals = 0;
         bool runs;
 
         announcement_clear(&model.rules);
@@ -203,18 +226,22 @@ static void test_entry_comes_to_equal_the_check_and_the_writes_stop(void **state
         start(random_below(&random, 3) * TTL_MS);
         runs = play_history(&random);
         for (unsigned round = 1; runs && round <= within + QUIET_ROUNDS; round++) {
-            bool was_blocked = model.last == ACTION_CANNOT_DELETE;
             enum action action = run_round(each == 0 || round % each != 0);
 
             runs = action != ACTION_YIELD;
-            if (round <= within || (was_blocked && action != ACTION_CANNOT_DELETE))
+            if (round <= within)
                 continue;
             assert_true(runs && (!is_write(action) || action == ACTION_RENEW));
+            renewals += action == ACTION_RENEW;
             if (each == 1)
                 require_unlisted();
             else
                 require_listed();
         }
+        assert_in_range(renewals, 0,
+                        model.rules.ttl_ms == 0
+                            ? 0
+                            : 1 + QUIET_ROUNDS * INTERVAL_MS * RENEWALS_IN_A_TTL / TTL_MS);
         yielded += !runs;
     }
     assert_in_range(yielded, 1, histories / 2);

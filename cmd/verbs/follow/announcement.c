@@ -129,6 +129,11 @@ void announcement_remember(struct announcement *announcement, struct reading *re
 {
     uint64_t forget_ms = reading->time_ms + announcement->interval_ms * MEMORY_ROUNDS;
 
+    if (action == ACTION_CANNOT_DELETE) { /* The goal is not reached, and a twin stays one. */
+        if (reading->counts[ORIGIN_COPY] > 0 && reading->time_ms < announcement->twin_ms)
+            announcement->twin_ms = forget_ms;
+        return;
+    }
     announcement->reached = announcement->goal;
     take_string(&announcement->author, &reading->author);
     if (is_dispute(action)) {

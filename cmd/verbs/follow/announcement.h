@@ -84,7 +84,7 @@ enum action announcement_decide(const struct announcement *announcement,
 const char *announcement_context(const struct announcement *announcement,
                                  const struct reading *reading);
 
-/* The action has succeeded. This may take strings out of reading. */
+/* The action has succeeded, or was ACTION_CANNOT_DELETE. This may take strings out of reading. */
 void announcement_remember(struct announcement *announcement, struct reading *reading,
                            enum action action);
 
