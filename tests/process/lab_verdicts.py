@@ -179,10 +179,13 @@ class VerdictTest(labs.LabTest):
     def test_the_summary_tells_of_late_writes(self):
         apart = 'at 1s put n1 "k" "1"\nat 2s partition n1 | n2\nat 3s kill n1 for 1s\n'
         for script, expected in {
-                apart + 'at 5s put n1 "k" "2"\nat 9s heal': r"n1 makes its write of 5.000 s \(line 5\): it waited for a peer after its restart.*\n\n",
+                apart + 'at 5s put n1 "k" "2"\nat 9s heal': r"n1 makes its write of 5.000 s \(line 5\): it waited for a peer after its start.*\n\n",
                 apart + "at 5s publish n1 3\nat 9s heal": r"\(line 5\).*\n +\.\.\.  2 more\n",
                 "config * alone-after = 1s\n" + apart + "at 5s publish n1\nat 9s heal": None,
-                "at 5s disk n1 slow 2s\npublish n1": "it waited for its disk",
+                "at 20s disk n1 slow 2s\npublish n1": "it waited for its slow disk\n",
+                apart + "at 5s publish n1\nat 9s heal\nat 20s disk n1 slow 2s\npublish n1": r"alone-after\)\n.*its slow disk\n",
+                "config * payload-max = 1KiB\n" + apart + "at 5s publish n1\nat 6s publish n1 of 2KiB\nat 9s heal\nat 30s publish n1":
+                    r"late\n.*its write of 5.000 s.*\n\n",
                 'at 5s put n1 "k" "1"\nput n1 "k" "2" if-absent\nat 9s put n1 "k" "3"': None,
                 "at 5s kill n2\npublish n1 received-by 1\nat 30s publish n1": None}.items():
             with self.subTest(script=script):

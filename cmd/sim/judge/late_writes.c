@@ -15,10 +15,12 @@ struct writer_state {
     size_t first;
     size_t count;
     size_t capacity;
-    unsigned starts;
     bool has_written; /* Since its last start. */
-    bool is_behind;   /* Its last write was late, so the next has the same reason. */
+    bool has_slow_disk;
+    uint64_t started_ms;
     uint64_t resumed_ms;
+    uint64_t slow_until_ms; /* When its disk was last repaired. */
+    uint64_t late_ms;       /* When it last made a late write. */
 };
 
 static bool is_same_key(const char *a, const char *b)
@@ -45,29 +47,43 @@ static const struct journal_entry *take_request(const struct journal *journal,
     return NULL;
 }
 
-static const char *why_late(const struct script *script, const struct writer_state *writer,
-                            const struct journal_entry *request)
+static void follow_disks(const struct journal_entry *entry, const struct script *script,
+                         struct writer_state *writers)
 {
-    bool has_restarted = writer->starts > 1 && !writer->has_written;
-    bool has_slow_disk = false;
-    bool has_condition = false;
+    const struct statement *statement;
+    struct deed deed;
 
-    for (size_t i = 0; i < script->count; i++) {
-        const struct statement *statement = &script->statements[i];
-
-        has_condition |= statement->line == request->line && statement->condition != 0;
-        has_slow_disk |= statement->kind == STATEMENT_DISK && statement->disk == DISK_SLOW &&
-                         node_set_has(&statement->nodes, request->node);
+    if (!journal_deed(entry, script, &deed) ||
+        script->statements[deed.index].kind != STATEMENT_DISK)
+        return;
+    statement = &script->statements[deed.index];
+    for (unsigned i = 0; i < script->node_count; i++) {
+        if (!node_set_has(&deed.nodes, i) ||
+            (statement->disk != DISK_SLOW && statement->disk != DISK_OK))
+            continue;
+        if (writers[i].has_slow_disk)
+            writers[i].slow_until_ms = entry->time_ms;
+        writers[i].has_slow_disk = statement->disk == DISK_SLOW && !deed.is_ending;
     }
-    if (writer->resumed_ms > request->time_ms)
+}
+
+/* The cause follows from what the script has done to the node. Where two fit, it names both. */
+static const char *why_late(const struct script *script, const struct writer_state *writer,
+                            const struct journal_entry *request, uint64_t made_ms)
+{
+    const struct statement *statement = script_statement_in(script, request->line);
+    bool is_young = request->time_ms < writer->started_ms + GOSSIP_ALONE_AFTER_MS;
+    bool has_condition = statement && statement->condition != 0;
+
+    if (writer->resumed_ms > request->time_ms && made_ms < writer->resumed_ms + LATE_MS)
         return "the end of its pause";
-    if (has_restarted)
-        return has_slow_disk ? "a peer after its restart, or for its disk"
-                             : "a peer after its restart (alone-after)";
-    if (has_slow_disk)
-        return "its disk";
-    return has_condition ? "the values that its condition needs"
-                         : "a first peer, for room, or for earlier writes";
+    if (writer->has_slow_disk || writer->slow_until_ms > request->time_ms)
+        return has_condition || (is_young && !writer->has_written) ? "its slow disk, or for a peer"
+                                                                   : "its slow disk";
+    if (has_condition)
+        return "a peer's values, to judge its condition";
+    return writer->has_written ? "room, or for earlier writes"
+                               : "a peer after its start (alone-after)";
 }
 
 /* Follows one entry. Returns the request that it answers, or NULL. */
@@ -81,12 +97,16 @@ static const struct journal_entry *follow(const struct journal *journal, size_t 
             room_for(writer->open, &writer->capacity, writer->count + 1, sizeof(*writer->open));
         writer->open[writer->count++] = index;
     } else if (entry->kind == JOURNAL_NOTICE && entry->is_refusal) {
-        writer->first += writer->first < writer->count;
+        /* A write that is too large is refused at once, while older ones may wait. */
+        if (writer->first < writer->count && writer->open[writer->count - 1] == index - 1)
+            writer->count--;
+        else
+            writer->first += writer->first < writer->count;
     } else if (entry->kind == JOURNAL_ENDED) {
         writer->first = writer->count;
     } else if (entry->kind == JOURNAL_STARTED) {
-        writer->starts++;
-        writer->has_written = writer->is_behind = false;
+        writer->started_ms = entry->time_ms;
+        writer->has_written = false;
     } else if (entry->kind == JOURNAL_RESUMED) {
         writer->resumed_ms = entry->time_ms;
     } else if (entry->kind == JOURNAL_PUBLISHED) {
@@ -111,18 +131,18 @@ void late_writes_print(const struct journal *journal, const struct script *scrip
         const struct journal_entry *request = follow(journal, i, writer);
         bool is_late = request && entry->time_ms >= request->time_ms + LATE_MS;
 
-        if (is_late && !writer->is_behind && lines < LINES_MAX) {
+        follow_disks(entry, script, writers);
+        /* A write that has queued behind a late one gets no line of its own. */
+        if (is_late && request->time_ms >= writer->late_ms && lines < LINES_MAX) {
             text_add(ret_text, lines++ == 0 ? "\nWhat was written late\n" : "");
             text_print(ret_text, "%12s  %s makes its write of %s (line %u): it waited for %s\n",
                        units_write_exactly(entry->time_ms).text, script->nodes[entry->node].name,
                        units_write_exactly(request->time_ms).text, request->line,
-                       why_late(script, writer, request));
+                       why_late(script, writer, request, entry->time_ms));
         }
         late += is_late;
-        if (request) {
-            writer->has_written = true;
-            writer->is_behind = is_late;
-        }
+        writer->late_ms = is_late ? entry->time_ms : writer->late_ms;
+        writer->has_written = writer->has_written || request;
     }
     if (late > lines)
         text_print(ret_text, "%12s  %zu more\n", "...", late - lines);
