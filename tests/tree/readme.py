@@ -182,7 +182,7 @@ def session_script(steps):
             lines = sum(1 for line in step.shown if line.strip() != "…")
             script += [
                 f": > {log}",
-                f"{step.command[:-1].rstrip()} > {log} 2>&1 &",
+                f"{{ {step.command} }} > {log} 2>&1",  # The command's own redirections win.
                 # Ten seconds for it to say what the document shows.
                 f"for _ in {{1..200}}; do [ $(wc -l < {log}) -lt {lines} ] || break; "
                 "sleep 0.05; done",
