@@ -23,8 +23,8 @@
  *   blocked  A forced slice has failed, because the values that it must keep did not fit.
  *   full     About one step is left (room.is_full), and that is kept for the events of peers. A
  *            write waits while pruning makes progress. Else it fails. Deletes go on.
- *   crowded  Other files leave so little of the limit that even an empty store would be full. The
- *            node prunes nothing for the limit (is_crowded_out).
+ *   crowded  It is full, and other files leave so little of the limit that even an empty store
+ *            would stay so. The node prunes nothing for the limit (is_crowded_out).
  *   over     The store has not been below its level since the start, and it is blocked or far too
  *            large. Usually its limit is new or lower, and leaves no room for what pruning adds.
  *            The start may then exceed the limit, and so may one of two ways down: slices if the
