@@ -144,6 +144,24 @@ STORY(nodes_prune_around_a_broken_link_and_after_it_has_healed, .stores = ON_SQL
     story_end(story);
 }
 
+STORY(gateway_is_asked_only_once_pruning_is_due, .stores = ON_SQLITE, .seeds = 3)
+{
+    struct world *world = break_link(story, "keep = 1d\n");
+    const struct peers *peers = &world_gossip(world, WRITER)->node->peers;
+    const struct peer *hub = peers->items[peers_find_node(peers, world_identity(world, HUB)->node)];
+    uint64_t asked_ms;
+
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
+    asked_ms = hub->reporter.asked_ms;
+    for (unsigned i = 0; i < 20; i++) {
+        story_tells(world, WRITER, "to be pruned tomorrow");
+        world_run(world, STORY_MINUTE_MS);
+    }
+    assert_int_equal(hub->reporter.asked_ms, asked_ms);
+    assert_true(world_run_until(world, all_have_pruned, 26 * (uint64_t)STORY_HOUR_MS));
+    story_end(story);
+}
+
 static bool writer_has_pruned(struct world *world)
 {
     struct gossip_pruned pruned;
