@@ -96,6 +96,17 @@ class RetentionTest(RetentionFixture):
         self.up("b", join=a)
         self.assertEqual(self.prune("a", *ALL, *PATIENTLY), (3, 0, "nothing"))
 
+    def test_only_who_prunes_is_advised_to_keep_a_hub(self):
+        for node in self.pair():
+            node.end()
+        a = self.up("a")
+        self.assertIn("b has not told which events it has", self.do("a", "status"))
+        self.assertNotIn("keep a hub running", self.do("a", "status"))
+        self.assertIn("keep a hub running", self.do("a", "prune", *ALL, *AT_ONCE))
+        a.end()
+        self.up("a", "--keep", "1d")
+        self.assertIn("keep a hub running", self.do("a", "status"))
+
     def test_one_request_at_a_time(self):
         self.pair()[1].end()
         self.write("a", 1)
