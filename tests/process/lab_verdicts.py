@@ -182,7 +182,8 @@ class VerdictTest(labs.LabTest):
                 apart + 'at 5s put n1 "k" "2"\nat 9s heal': r"n1 makes its write of 5.000 s \(line 5\): it waited for a peer after its start.*\n\n",
                 apart + "at 5s publish n1 3\nat 9s heal": r"\(line 5\).*\n +\.\.\.  2 more\n",
                 "config * alone-after = 1s\n" + apart + "at 5s publish n1\nat 9s heal": None,
-                "at 20s disk n1 slow 2s\npublish n1": "it waited for its slow disk\n",
+                "at 9s publish n1\nat 20s disk n1 slow 2s\npublish n1": "it waited for its slow disk\n",
+                "config * alone-after = 1m\n" + apart + "at 5s disk n1 slow 5ms\nat 20s publish n1\nat 40s heal": "or for a peer\n",
                 apart + "at 5s publish n1\nat 9s heal\nat 20s disk n1 slow 2s\npublish n1": r"alone-after\)\n.*its slow disk\n",
                 "config * payload-max = 1KiB\n" + apart + "at 5s publish n1\nat 6s publish n1 of 2KiB\nat 9s heal\nat 30s publish n1":
                     r"late\n.*its write of 5.000 s.*\n\n",

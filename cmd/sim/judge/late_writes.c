@@ -17,7 +17,6 @@ struct writer_state {
     size_t capacity;
     bool has_written; /* Since its last start. */
     bool has_slow_disk;
-    uint64_t started_ms;
     uint64_t resumed_ms;
     uint64_t slow_until_ms; /* When its disk was last repaired. */
     uint64_t late_ms;       /* When it last made a late write. */
@@ -72,14 +71,13 @@ static const char *why_late(const struct script *script, const struct writer_sta
                             const struct journal_entry *request, uint64_t made_ms)
 {
     const struct statement *statement = script_statement_in(script, request->line);
-    bool is_young = request->time_ms < writer->started_ms + GOSSIP_ALONE_AFTER_MS;
     bool has_condition = statement && statement->condition != 0;
 
     if (writer->resumed_ms > request->time_ms && made_ms < writer->resumed_ms + LATE_MS)
         return "the end of its pause";
     if (writer->has_slow_disk || writer->slow_until_ms > request->time_ms)
-        return has_condition || (is_young && !writer->has_written) ? "its slow disk, or for a peer"
-                                                                   : "its slow disk";
+        return has_condition || !writer->has_written ? "its slow disk, or for a peer"
+                                                     : "its slow disk";
     if (has_condition)
         return "a peer's values, to judge its condition";
     return writer->has_written ? "room, or for earlier writes"
@@ -105,7 +103,6 @@ static const struct journal_entry *follow(const struct journal *journal, size_t 
     } else if (entry->kind == JOURNAL_ENDED) {
         writer->first = writer->count;
     } else if (entry->kind == JOURNAL_STARTED) {
-        writer->started_ms = entry->time_ms;
         writer->has_written = false;
     } else if (entry->kind == JOURNAL_RESUMED) {
         writer->resumed_ms = entry->time_ms;
