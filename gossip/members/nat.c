@@ -197,7 +197,7 @@ void nat_note_greeting(struct peer *peer)
 /* Call this when nat_is_reported() may become true for some peer. */
 static void plan_reports(struct gossip_node *node)
 {
-    if (pace_needs_to_know(node))
+    if (pace_counts_copies(node))
         reports_resume(node);
 }
 

@@ -144,21 +144,23 @@ STORY(nodes_prune_around_a_broken_link_and_after_it_has_healed, .stores = ON_SQL
     story_end(story);
 }
 
-STORY(gateway_is_asked_only_once_pruning_is_due, .stores = ON_SQLITE, .seeds = 3)
+/* Once the member is off, nobody can tell what it has. So the node must ask before pruning is due.
+ */
+STORY(node_prunes_what_a_member_had_before_it_went_off, .stores = ON_SQLITE, .seeds = 6)
 {
-    struct world *world = break_link(story, "keep = 1d\n");
-    const struct peers *peers = &world_gossip(world, WRITER)->node->peers;
-    const struct peer *hub = peers->items[peers_find_node(peers, world_identity(world, HUB)->node)];
-    uint64_t asked_ms;
+    struct world *world = break_link(story, "keep = 1001\n");
 
     world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
-    asked_ms = hub->reporter.asked_ms;
     for (unsigned i = 0; i < 20; i++) {
-        story_tells(world, WRITER, "to be pruned tomorrow");
+        story_tells(world, WRITER, "to be pruned later");
         world_run(world, STORY_MINUTE_MS);
     }
-    assert_int_equal(hub->reporter.asked_ms, asked_ms);
-    assert_true(world_run_until(world, all_have_pruned, 26 * (uint64_t)STORY_HOUR_MS));
+    world_run(world, 30 * (uint64_t)STORY_MINUTE_MS);
+    world_kill(world, OTHER, VIRTUAL_DAMAGE_NONE);
+    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
+    for (unsigned i = 0; i < 1200; i++)
+        story_tells(world, HUB, "now it is due");
+    assert_true(world_run_until(world, all_have_pruned, 15 * (uint64_t)STORY_MINUTE_MS));
     story_end(story);
 }
 
