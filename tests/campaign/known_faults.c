@@ -106,6 +106,39 @@ static bool put_returns_after_an_eviction(struct story *story)
     return strcmp(story_values(world, OWNER), "new") == 0;
 }
 
+static bool has_cut(struct world *world)
+{
+    const struct gossip_node *node = world_gossip(world, OTHER)->node;
+
+    return node->authors.items[story_author(world, OTHER, OWNER)]->stored.cut != 0;
+}
+
+static bool replaced_put_stays_away_after_two_losses(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+
+    story_tells(world, OWNER, "common");
+    story_meet(world);
+    story_back_up(world, OWNER);
+    world_isolate(world, THIRD);
+    story_tells(world, OWNER, "forgotten");
+    story_puts(world, OWNER, "old");
+    story_await(world, OTHER, OWNER, 3);
+    story_puts(world, OTHER, "theirs");
+    story_set_back(world, OWNER);
+    world_rejoin(world, THIRD);
+    story_link(world, OWNER, THIRD);
+    story_await(world, THIRD, OWNER, story_tells(world, OWNER, "forks"));
+    story_set_back(world, OWNER);
+    story_link(world, OTHER, THIRD);
+    assert_true(world_run_until(world, has_cut, STORY_HOUR_MS));
+    world_kill(world, THIRD, VIRTUAL_DAMAGE_NONE);
+    world_heal(world);
+    assert_true(world_run_until(world, has_copied, STORY_HOUR_MS));
+    world_run(world, STORY_MINUTE_MS);
+    return strcmp(story_values(world, OWNER), "theirs") == 0;
+}
+
 static bool has_false_addresses(struct world *world, unsigned node)
 {
     const struct peers *peers = &world_gossip(world, node)->node->peers;
@@ -141,6 +174,7 @@ int main(int argc, char **argv)
     } stories[] = {
         {"pruned_fork_is_named", pruned_fork_is_named},
         {"put_returns_after_an_eviction", put_returns_after_an_eviction},
+        {"replaced_put_stays_away_after_two_losses", replaced_put_stays_away_after_two_losses},
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
     };
