@@ -166,7 +166,11 @@ STORY(last_to_lose_a_living_member_still_tells_its_list, .stores = IN_MEMORY, .s
 
     for (unsigned i = FIRST; i <= LAST; i++) {
         story_unlink(world, GONE, i);
-        story_tells(world, i, "finds the link broken");
+        while (peer_with(world_gossip(world, i), key_of(world, GONE))->state == GOSSIP_PEER_ALIVE) {
+            assert_true(world_now(world) < STORY_HOUR_MS);
+            story_tells(world, i, "finds the link broken");
+            world_run(world, 20 * STORY_SECOND_MS);
+        }
         world_run(world, STORY_MINUTE_MS);
     }
     for (unsigned i = LAST + 1; i < NODES; i++)
