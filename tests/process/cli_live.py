@@ -195,7 +195,8 @@ class Answers(Fixture):
         member(self.n1, "n2", state="left", lacks=None, level="gone")
 
     def test_a_peer_that_answers_and_takes_no_more_events(self):
-        first = self.start(self.n1, "--period", "100")
+        # A peer is behind after 2 s and a few periods, and stuck after 30 periods. This period leaves 9 s between.
+        first = self.start(self.n1, "--period", "500")
         self.join("n2", first, "--budget", "events=10")
         member(self.n1, "n2", state="in-step")
         self.publish(self.n1, b"x\n" * 1000, "?lines=1")
