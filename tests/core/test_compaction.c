@@ -136,6 +136,37 @@ GUARD(compaction_finishs_only_if_nothing_has_changed)
     }
 }
 
+/* The last event of a plan need not be its youngest, because writers' clocks differ. */
+GUARD(compaction_keeps_what_a_corrected_clock_has_made_young)
+{
+    for (int is_young = 0; is_case(is_young, 2); is_young++) {
+        struct gossip_pruned pruned;
+
+        halt(2);
+        put(n1, "old");
+        for (unsigned i = 0; i < PUTS; i++) {
+            uint64_t skew_ms = i == PUTS / 2 ? 10 * STORY_SECOND_MS : 0;
+
+            n1->wall_ms += skew_ms;
+            put(n1, key_of(i));
+            n1->wall_ms -= skew_ms;
+            lose_mail();
+        }
+        confirm_all();
+        rules = (struct gossip_retention){
+            .keep_ms = 15 * STORY_SECOND_MS, .keep_events = KEYS, .values_max = 4};
+        n1->wall_ms += 30 * STORY_SECOND_MS;
+        while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_READY)
+            assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
+        n1->wall_ms -= 5 * STORY_SECOND_MS + (unsigned)is_young;
+        pruned = slice();
+        assert_int_equal(pruned.events > KEYS, !is_young);
+        while (pruned.kept == GOSSIP_KEPT_FOR_NOW)
+            pruned = slice();
+        assert_int_equal(floor_now(), BEFORE + (is_young ? PUTS / 2 : PUTS - KEYS));
+    }
+}
+
 /* A nearer seal may arrive between a value and its links, which the checksum then misses. */
 GUARD(compaction_with_other_links_than_planned_leaves_its_work_to_slices)
 {
@@ -276,6 +307,7 @@ int main(void)
         GUARD_TEST(replaced_puts_are_never_kept),
         GUARD_TEST(restart_after_any_slice_loses_nothing),
         GUARD_TEST(compaction_finishs_only_if_nothing_has_changed),
+        GUARD_TEST(compaction_keeps_what_a_corrected_clock_has_made_young),
         GUARD_TEST(compaction_with_other_links_than_planned_leaves_its_work_to_slices),
         GUARD_TEST(old_links_are_written_after_their_values_and_only_if_used),
         GUARD_TEST(limited_member_gets_no_budget_back),
