@@ -166,8 +166,11 @@ STORY(last_to_lose_a_living_member_still_tells_its_list, .stores = IN_MEMORY, .s
 
     for (unsigned i = FIRST; i <= LAST; i++) {
         story_unlink(world, GONE, i);
-        while (peer_with(world_gossip(world, i), key_of(world, GONE))->state == GOSSIP_PEER_ALIVE) {
-            assert_true(world_now(world) < STORY_HOUR_MS);
+        /* A write is pushed to only some of the peers, so it may take several. */
+        for (unsigned writes = 0;
+             peer_with(world_gossip(world, i), key_of(world, GONE))->state == GOSSIP_PEER_ALIVE;
+             writes++) {
+            assert_in_range(writes, 0, 40);
             story_tells(world, i, "finds the link broken");
             world_run(world, 20 * STORY_SECOND_MS);
         }
