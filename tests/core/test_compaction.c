@@ -139,13 +139,16 @@ GUARD(compaction_finishs_only_if_nothing_has_changed)
 /* The last event of a plan need not be its youngest, because writers' clocks differ. */
 GUARD(compaction_keeps_what_a_corrected_clock_has_made_young)
 {
-    for (int is_young = 0; is_case(is_young, 2); is_young++) {
+    enum { STILL_OLD, YOUNG, FROM_THE_FUTURE, ANY_AGE, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint64_t ahead_ms = why == FROM_THE_FUTURE ? STORY_HOUR_MS : 10 * STORY_SECOND_MS;
         struct gossip_pruned pruned;
 
         halt(2);
         put(n1, "old");
         for (unsigned i = 0; i < PUTS; i++) {
-            uint64_t skew_ms = i == PUTS / 2 ? 10 * STORY_SECOND_MS : 0;
+            uint64_t skew_ms = i == PUTS / 2 ? ahead_ms : 0;
 
             n1->wall_ms += skew_ms;
             put(n1, key_of(i));
@@ -153,17 +156,17 @@ GUARD(compaction_keeps_what_a_corrected_clock_has_made_young)
             lose_mail();
         }
         confirm_all();
-        rules = (struct gossip_retention){
-            .keep_ms = 15 * STORY_SECOND_MS, .keep_events = KEYS, .values_max = 4};
+        rules = (struct gossip_retention){.keep_events = KEYS, .values_max = 4};
+        rules.keep_ms = why == ANY_AGE ? 0 : 15 * STORY_SECOND_MS;
         n1->wall_ms += 30 * STORY_SECOND_MS;
         while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_READY)
             assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
-        n1->wall_ms -= 5 * STORY_SECOND_MS + (unsigned)is_young;
+        n1->wall_ms -= why == ANY_AGE ? STORY_MINUTE_MS : 5 * STORY_SECOND_MS + (why == YOUNG);
         pruned = slice();
-        assert_int_equal(pruned.events > KEYS, !is_young);
+        assert_int_equal(pruned.events > KEYS, why != YOUNG);
         while (pruned.kept == GOSSIP_KEPT_FOR_NOW)
             pruned = slice();
-        assert_int_equal(floor_now(), BEFORE + (is_young ? PUTS / 2 : PUTS - KEYS));
+        assert_int_equal(floor_now(), BEFORE + (why == YOUNG ? PUTS / 2 : PUTS - KEYS));
     }
 }
 
