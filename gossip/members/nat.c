@@ -107,6 +107,11 @@ bool nat_leaves_to_gateway(const struct gossip_node *node, const struct peer *pe
     return (nat_has_lapses(node) || peer->nat.is_closed) && is_behind_gateway(node, peer);
 }
 
+bool nat_awaits_answer(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->presence.missed > 0 && !nat_leaves_to_gateway(node, peer);
+}
+
 static bool has_other_gateway(const struct gossip_node *node, const struct peer *peer)
 {
     return node->nat.has_gateway && node->nat.gateway != peer->number;

@@ -2,6 +2,7 @@
  * (halted.h). */
 #include "gossip/members/presence.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/contact/suspicion.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/send/neighbours.h"
 #include "gossip/sync/send/relay.h"
@@ -68,6 +69,14 @@ GUARD(quiet_node_that_a_peer_misses_is_asked_at_once)
     assert_int_equal(peer_of(n1, n3)->check_ms, n1->now_ms);
 }
 
+/* n1 leaves its path to n3 to n4. */
+static void close_path_to_n3(void)
+{
+    n1->nat.gateway = peer_of(n1, n4)->number;
+    n1->nat.has_gateway = peer_of(n1, n4)->in_step = true;
+    peer_of(n1, n3)->nat.is_closed = true;
+}
+
 /* The gateway's own list may have been lost, and it repeats that only in an exchange. */
 GUARD(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it)
 {
@@ -76,9 +85,7 @@ GUARD(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it)
     halt(4);
     gateway = peer_of(n1, n4);
     pass(n1, STORY_MINUTE_MS);
-    n1->nat.gateway = gateway->number;
-    n1->nat.has_gateway = gateway->in_step = true;
-    peer_of(n1, n3)->nat.is_closed = true;
+    close_path_to_n3();
     peer_of(n1, n3)->check_ms = gateway->check_ms = 0;
     note_list(1000, 1);
     assert_int_equal(peer_of(n1, n3)->check_ms, 0);
@@ -87,7 +94,7 @@ GUARD(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it)
 
 GUARD(peer_that_relies_on_our_reports_is_told_of_a_loss)
 {
-    enum { RELIES, HAS_NOT_ASKED, WAS_QUICKER, IS_LEAF, CASES };
+    enum { RELIES, HAS_NOT_ASKED, WAS_QUICKER, HAS_OLD_MISS, IS_LEAF, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct peer *asker;
@@ -99,14 +106,54 @@ GUARD(peer_that_relies_on_our_reports_is_told_of_a_loss)
             asker->spread = (struct spread_peer){.ids = asker->spread.ids, .hears_only = true};
         asker->spread.told = 0;
         asker->spread.relies_on_reports = false;
-        peer_of(n1, n3)->presence.missed = why == WAS_QUICKER;
+        peer_of(n1, n3)->presence.missed = why == WAS_QUICKER || why == HAS_OLD_MISS;
+        if (why == HAS_OLD_MISS)
+            close_path_to_n3();
         if (why != HAS_NOT_ASKED)
             neighbours_note_report(n1, asker, peer_of(n1, n3));
         peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
         node_hearing_changed(n1);
         pass(n1, 2 * STORY_SECOND_MS);
         OK(neighbours_time(n1));
-        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), why == RELIES);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_SPREAD), why == RELIES || why == HAS_OLD_MISS);
+    }
+}
+
+/* Else the node would try again for ever, and bring a round of reports forward each time. */
+GUARD(list_waits_for_an_answer_only_if_one_can_come)
+{
+    for (int is_closed = 0; is_case(is_closed, 2); is_closed++) {
+        struct peer *peer;
+
+        halt(4);
+        peer = peer_of(n1, n3);
+        if (is_closed)
+            close_path_to_n3();
+        peer->presence.missed = 1;
+        peer_of(n1, n2)->state = GOSSIP_PEER_SILENT;
+        node_hearing_changed(n1);
+        pass(n1, 2 * STORY_SECOND_MS);
+        OK(neighbours_time(n1));
+        assert_int_equal(neighbours_deadline(n1) == UINT64_MAX, is_closed);
+        lose_mail();
+        peer->presence.missed = 0;
+        OK(neighbours_tell_again(n1, peer->number));
+        assert_int_equal(count_sent(n1, n3, MESSAGE_SPREAD), is_closed);
+    }
+}
+
+/* With misses at two of three peers, a node takes itself for cut off, and warns nobody. */
+GUARD(miss_on_a_closed_path_holds_back_no_warning)
+{
+    for (int is_closed = 0; is_case(is_closed, 2); is_closed++) {
+        halt(4);
+        if (is_closed)
+            close_path_to_n3();
+        peer_of(n1, n2)->presence.missed = peer_of(n1, n3)->presence.missed = 1;
+        suspicion_begin(n1, peer_of(n1, n2));
+        pass(n1, STORY_SECOND_MS);
+        OK(suspicion_time(n1));
+        assert_int_equal(count_sent(n1, n4, MESSAGE_ADDRESSES), is_closed);
     }
 }
 
@@ -136,6 +183,8 @@ int main(void)
         GUARD_TEST(quiet_node_that_a_peer_misses_is_asked_at_once),
         GUARD_TEST(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it),
         GUARD_TEST(peer_that_relies_on_our_reports_is_told_of_a_loss),
+        GUARD_TEST(list_waits_for_an_answer_only_if_one_can_come),
+        GUARD_TEST(miss_on_a_closed_path_holds_back_no_warning),
         GUARD_TEST(peer_that_begins_an_exchange_gets_the_list_again),
     };
 

@@ -269,30 +269,6 @@ STORY(death_on_a_lan_is_known_in_time_at_any_age, .stores = IN_MEMORY, .seeds = 
     story_end(story);
 }
 
-/* The writer waits to tell that peer whom it hears, but nothing makes up for the miss. */
-STORY(miss_on_a_closed_path_does_not_hurry_reports_for_ever, .stores = IN_MEMORY, .seeds = 6)
-{
-    enum { GONE = 3, MINUTES = 10, MOST_A_MINUTE = 24 };
-    struct world *world =
-        begin_quiet(story, 4, (struct virtual_link){.latency_ms = FAR_MS}, 30000, "");
-    struct peer *other;
-    uint64_t sent;
-
-    world_run(world, STORY_MINUTE_MS);
-    world_cut(world, WRITER, OTHER);
-    world_cut(world, OTHER, WRITER);
-    other = peer_with(world_gossip(world, WRITER), key_of(world, OTHER));
-    assert_int_equal(other->state, GOSSIP_PEER_ALIVE);
-    other->nat.is_closed = true;
-    peer_note_missed(other);
-    world_stop(world, GONE);
-    world_run(world, MINUTES * (uint64_t)STORY_MINUTE_MS);
-    sent = world_sent(world, WRITER);
-    world_run(world, MINUTES * (uint64_t)STORY_MINUTE_MS);
-    assert_in_range(world_sent(world, WRITER) - sent, 1, MINUTES * MOST_A_MINUTE);
-    story_end(story);
-}
-
 static struct story_figure lapses;
 
 static void bound_lapses(void)
