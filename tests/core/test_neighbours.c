@@ -135,6 +135,7 @@ GUARD(list_waits_for_an_answer_only_if_one_can_come)
         pass(n1, 2 * STORY_SECOND_MS);
         OK(neighbours_time(n1));
         assert_int_equal(neighbours_deadline(n1) == UINT64_MAX, is_closed);
+        assert_int_equal(count_sent(n1, n3, MESSAGE_SPREAD), is_closed);
         lose_mail();
         peer->presence.missed = 0;
         OK(neighbours_tell_again(n1, peer->number));
@@ -145,15 +146,23 @@ GUARD(list_waits_for_an_answer_only_if_one_can_come)
 /* With misses at two of three peers, a node takes itself for cut off, and warns nobody. */
 GUARD(miss_on_a_closed_path_holds_back_no_warning)
 {
-    for (int is_closed = 0; is_case(is_closed, 2); is_closed++) {
+    enum { OPEN, CLOSED, LAPSES, GATEWAY_IN_DOUBT, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
         halt(4);
-        if (is_closed)
+        if (why != OPEN)
             close_path_to_n3();
+        if (why >= LAPSES) {
+            peer_of(n1, n3)->nat.is_closed = false;
+            n1->nat.lapses_end_ms = n1->now_ms + STORY_HOUR_MS;
+        }
+        if (why == GATEWAY_IN_DOUBT) /* As after a miss there. */
+            peer_forget_comparison(peer_of(n1, n4));
         peer_of(n1, n2)->presence.missed = peer_of(n1, n3)->presence.missed = 1;
         suspicion_begin(n1, peer_of(n1, n2));
         pass(n1, STORY_SECOND_MS);
         OK(suspicion_time(n1));
-        assert_int_equal(count_sent(n1, n4, MESSAGE_ADDRESSES), is_closed);
+        assert_int_equal(count_sent(n1, n4, MESSAGE_ADDRESSES), why == CLOSED || why == LAPSES);
     }
 }
 
