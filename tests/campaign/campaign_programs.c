@@ -410,16 +410,25 @@ void programs_require_all(struct programs *programs)
     struct world *world = programs->world;
 
     for (unsigned i = 0; i < world->count; i++) {
+        int expiring;
+
         if (!world_takes_part(world, i))
             continue;
         programs_view(programs, i, UINT64_MAX);
+        /* A first read may only begin the index of keys. The node finishes it when it runs. */
+        if (key_index_backlog(world_gossip(world, i)->node) > 0) {
+            world_run(world, SECOND_MS);
+            programs_view(programs, i, UINT64_MAX);
+        }
         programs_read(programs, i, UINT64_MAX);
         require_read(programs, i);
         if (only_alive(programs, i) && programs->items[i].view != NULL)
             require_living(programs, i);
-        if (world_is_sound(world) && compare_copy(programs, i) != 0)
-            checker_report(world->checker, INVARIANT_VALUES, "n%u shows a value long after its ttl",
-                           i + 1);
+        expiring = world_is_sound(world) ? compare_copy(programs, i) : 0;
+        if (expiring != 0)
+            checker_report(world->checker, INVARIANT_VALUES, "at n%u, %s", i + 1,
+                           expiring < 0 ? gossip_strerror(expiring)
+                                        : "a value shows long after its ttl");
     }
     programs_close(programs);
 }
