@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/sim/world/world_state.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/retention.h"
@@ -198,6 +199,46 @@ static bool floor_runs_along_a_line(struct story *story)
     return world_now(world) - began_ms < (NODES - 1 - THIRD) * (uint64_t)HOP_MS;
 }
 
+static bool moved_nodes_have_met(struct world *world)
+{
+    const struct peers *peers = &world_gossip(world, OTHER)->node->peers;
+
+    return peers->items[peers_find_key(peers, world_identity(world, THIRD)->key)]->state ==
+           GOSSIP_PEER_ALIVE;
+}
+
+static bool moved_nodes_meet_among_lapses(struct story *story)
+{
+    enum { NODES = 24, SWAPS = 5 };
+    struct world *world = story_begin_with(story, NODES, &(struct world_options){.stopped = true});
+
+    for (unsigned i = 0; i < NODES; i++) {
+        world_configure(world, i, i == OWNER ? "" : "join = n1\n");
+        world_start(world, i);
+    }
+    story_meet(world);
+    for (unsigned i = THIRD + 1; i < NODES; i++)
+        world_gossip(world, i)->node->nat.lapses_end_ms = UINT64_MAX;
+    for (unsigned swap = 0; swap < SWAPS; swap++) {
+        struct gossip_address address = world->nodes[OTHER].address;
+
+        for (unsigned i = OTHER; i <= THIRD; i++) {
+            world_stop(world, i);
+            world_configure(world, i, "join = n4\n");
+        }
+        world->nodes[OTHER].address = world->nodes[THIRD].address;
+        world->nodes[THIRD].address = address;
+        story_unlink(world, OTHER, THIRD);
+        world_start(world, OTHER);
+        world_start(world, THIRD);
+        world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
+        world_heal(world);
+        if (!world_run_until(world, moved_nodes_have_met, 2 * (uint64_t)STORY_MINUTE_MS))
+            return false;
+    }
+    return true;
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -210,6 +251,7 @@ int main(int argc, char **argv)
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
         {"floor_runs_along_a_line", floor_runs_along_a_line},
+        {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {
