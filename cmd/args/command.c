@@ -112,6 +112,12 @@ static const struct command_option *find_named(const struct command_line *line, 
     return option || size == 0 ? option : find_abbreviated(line->command, word + 2, size);
 }
 
+/* A verb without a usage of its own has too many options for one line. */
+static const char *short_usage(const struct command *command)
+{
+    return command->usage ? command->usage : "[--dir D] [OPTION]...";
+}
+
 static void refuse_option(struct command_line *line, const char *word)
 {
     const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
@@ -121,7 +127,7 @@ static void refuse_option(struct command_line *line, const char *word)
         command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
     else if (strcmp(line->command->name, "get") == 0 && is_prefix)
         command_line_refuse(line, "it reads one key; for all under a prefix, use `gossip view`");
-    else if (!meant && is_prefix && strstr(line->command->usage, "[PREFIX"))
+    else if (!meant && is_prefix && strstr(short_usage(line->command), "[PREFIX"))
         command_line_refuse(line, "the prefix is its argument, and needs no option");
     /* A short word may well be a key or a text. */
     else if (meant && (word[1] == '-' || strlen(word) > 4 || !line->command->takes_text))
@@ -223,13 +229,24 @@ bool command_line_read(struct command_line *line, void *fields)
     return !line->ended;
 }
 
+void command_line_refuse_form(struct command_line *line, const char *expected)
+{
+    struct text found = {0};
+
+    for (int i = 0; i < line->count; i++)
+        text_print(&found, "%s%.60s%s", i == 0 ? "; found \"" : " ", line->arguments[i],
+                   i == line->count - 1 ? "\"" : "");
+    command_line_refuse(line, "%s%s", expected, found.data ? found.data : "");
+    text_clear(&found);
+}
+
 /* Quotes the first form of the usage, in one line. */
 static void refuse_arguments(struct command_line *line, int maximum)
 {
     char usage[256];
     size_t length = 0;
 
-    for (const char *at = line->command->usage; *at && length + 1 < sizeof(usage); at++) {
+    for (const char *at = short_usage(line->command); *at && length + 1 < sizeof(usage); at++) {
         if (*at == '\n') {
             at += strspn(at + 1, " ");
             if (strncmp(at + 1, "gossip ", 7) == 0)

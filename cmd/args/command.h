@@ -135,6 +135,9 @@ bool command_line_check_directory(struct command_line *line);
 void command_line_refuse(struct command_line *line, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* The same for arguments that fit no form of the verb. It quotes them after what is expected. */
+void command_line_refuse_form(struct command_line *line, const char *expected);
+
 /* Reads a public key, 64 hex digits. If text is not one, sets line->ended and returns false. */
 bool command_line_read_key(struct command_line *line, const char *option, const char *text,
                            uint8_t ret_key[GOSSIP_KEY_SIZE]);

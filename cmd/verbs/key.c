@@ -52,8 +52,8 @@ static enum exit_code run_key(struct command_line *line)
     enum exit_code code;
 
     if (command_line_read(line, NULL) && line->count > 0)
-        command_line_refuse(line, "too many arguments: this verb shows who the node is; for "
-                                  "values use `gossip keys` and `gossip get`");
+        command_line_refuse_form(line, "too many arguments: this verb shows who the node is; for "
+                                       "values use `gossip keys` and `gossip get`");
     if (!command_line_check(line, 0, 0))
         return line->code;
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);

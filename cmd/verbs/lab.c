@@ -581,7 +581,11 @@ static void check_form(struct lab *lab, enum form form, int count)
 {
     uint64_t odd = lab->line->given & ~forms[form].options;
 
-    if (count < forms[form].minimum || count > forms[form].maximum)
+    if (count > forms[form].maximum)
+        command_line_refuse(lab->line, "too many arguments, from \"%s\" on: %s takes %s",
+                            lab->line->arguments[1 + forms[form].maximum], forms[form].word,
+                            forms[form].takes);
+    else if (count < forms[form].minimum)
         command_line_refuse(lab->line, "%s takes %s", forms[form].word, forms[form].takes);
     else if (form == FORM_RUN && lab->wish.place != &stage_sim && lab->wish.is_shrinking)
         command_line_refuse(lab->line,

@@ -154,7 +154,7 @@ static enum exit_code run(struct command_line *line)
                                                   : line->code;
     if (strcmp(what, "check") == 0 && has_argument)
         return run_check(line, line->arguments[1], &options);
-    command_line_refuse(line, "say list, show ID or check FILE");
+    command_line_refuse_form(line, "say list, show ID or check FILE");
     return line->code;
 }
 

@@ -244,8 +244,9 @@ static enum exit_code run(struct command_line *line)
                              strcmp(what, "revocations") == 0))
         return wait_node(line, "for", what, &options);
     if (line->count == 1 || strcmp(what, "clock") != 0) {
-        command_line_refuse(line, "say what to wait for: caught-up, up, in-step, or clock TOKEN; "
-                                  "or received EVENT, or revocations");
+        command_line_refuse_form(line,
+                                 "say what to wait for: caught-up, up, in-step, or clock TOKEN; "
+                                 "or received EVENT, or revocations");
         return line->code;
     }
     if (strcmp(line->arguments[1], "-") != 0)

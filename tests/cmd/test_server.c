@@ -99,6 +99,8 @@ static void test_refusals_say_why(void **state)
         {"--dir a --listen :0 --restorable=2", GOSSIP_ERR_INVALID, "yes or no"},
         {"--dir a --listen :0 --check", GOSSIP_ERR_INVALID, "only for the command"},
         {"--dir a --listen :0 --help", GOSSIP_ERR_INVALID, "--help is not known"},
+        {"--dir a --listen :0 n1", GOSSIP_ERR_INVALID, "too many arguments, from \"n1\" on"},
+        {"--dir a --listen :0 --prefix x", GOSSIP_ERR_INVALID, "--prefix is not known"},
         {"--dir a --config none.conf", GOSSIP_ERR_INVALID, "none.conf"},
         {"--dir a --listen :0 --keep soon", GOSSIP_ERR_INVALID, "soon"},
         {"--dir a --listen :0 --log-fd 999", GOSSIP_ERR_INVALID, "open for writing"},

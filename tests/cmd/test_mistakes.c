@@ -1,0 +1,163 @@
+/*
+ * Ordinary mistakes at each verb and option of the tables. Each must be refused in words, before
+ * the verb does any work.
+ */
+#include "cmd/args/command.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/verbs/common/request.h"
+#include "tests/support/scratch.h"
+
+/* No verb that limits its arguments takes so many. */
+#define STRAYS "stray stray stray stray"
+
+enum { WORDS_MAX = 16 };
+
+struct outcome {
+    char typed[256];
+    char said[1024];
+    enum exit_code code;
+    bool wants_help;
+};
+
+/* Runs a verb. Each blank ends a word, so two blanks have an empty word between them. */
+__attribute__((format(printf, 2, 3))) static struct outcome type(const struct command *command,
+                                                                 const char *format, ...)
+{
+    struct outcome outcome = {0};
+    char copy[sizeof(outcome.typed)];
+    char *words[WORDS_MAX + 1] = {0};
+    char *rest = copy;
+    struct command_line line = {.command = command, .words = words};
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(outcome.typed, sizeof(outcome.typed), format, arguments);
+    va_end(arguments);
+    memcpy(copy, outcome.typed, sizeof(copy));
+    for (size_t i = 0; rest != NULL && i < WORDS_MAX; i++)
+        words[i] = strsep(&rest, " ");
+    complain_into(outcome.said, sizeof(outcome.said));
+    outcome.code = command->run ? command->run(&line) : request_run(&line);
+    complain_into(NULL, 0);
+    outcome.wants_help = line.wants_help;
+    return outcome;
+}
+
+static void expect(bool holds, const struct command *command, const struct outcome *outcome)
+{
+    if (!holds)
+        fail_msg("gossip %s %s ends with %d%s: %s", command->name, outcome->typed, outcome->code,
+                 outcome->wants_help ? " and the help" : "", outcome->said);
+}
+
+/* The verb has refused its command line, and its message has this text. */
+static void expect_usage(const struct command *command, struct outcome outcome, const char *text)
+{
+    expect(outcome.code == EXIT_USAGE && !outcome.wants_help && strstr(outcome.said, text), command,
+           &outcome);
+}
+
+/* An option that names a file fails at that file, with another code than that of usage. */
+static void expect_failure(const struct command *command, struct outcome outcome)
+{
+    expect(outcome.code != EXIT_OK && !outcome.wants_help && *outcome.said, command, &outcome);
+}
+
+static bool takes_any_number(const struct command *command, const char *form)
+{
+    if (strcmp(command->name, "lab") == 0)
+        return strstr(" new list check report wait status down ", form) == NULL && *form;
+    return strcmp(command->name, "remove") == 0;
+}
+
+/* A form of a verb, such as `wait up`, may take fewer arguments than the verb. */
+static void try_strays_after(const struct command *command, const char *form)
+{
+    struct outcome one;
+
+    if (takes_any_number(command, form))
+        return;
+    expect_usage(command, type(command, "%s" STRAYS, form), "stray");
+    one = type(command, "%sstray", form);
+    expect_failure(command, one);
+    if (*form && one.code == EXIT_USAGE)
+        expect_usage(command, one, "stray");
+}
+
+static void test_a_stray_word_is_named(void **state)
+{
+    (void)state;
+    for (size_t verb = 0; verb < command_count; verb++) {
+        const struct command *command = commands[verb];
+
+        try_strays_after(command, "");
+        for (const char *at = command->words; at && *at; at += strspn(at, " ")) {
+            char form[64];
+            size_t size = strcspn(at, " ");
+
+            snprintf(form, sizeof(form), "%.*s ", (int)size, at);
+            try_strays_after(command, form);
+            at += size;
+        }
+    }
+}
+
+static void test_unknown_options_are_refused(void **state)
+{
+    (void)state;
+    for (size_t verb = 0; verb < command_count; verb++) {
+        expect_usage(commands[verb], type(commands[verb], "--stray"), "--stray");
+        expect_failure(commands[verb], type(commands[verb], "--prefix x " STRAYS));
+        expect_failure(commands[verb], type(commands[verb], "--recurse " STRAYS));
+    }
+}
+
+static void test_mistakes_at_each_option(void **state)
+{
+    static const char *const values[] = {"",     "0",     "-1", "1.5",    "10s",
+                                         "n1:1", "--dir", "-h", "--help", "18446744073709551616"};
+
+    (void)state;
+    for (size_t verb = 0; verb < command_count; verb++) {
+        const struct command *command = commands[verb];
+
+        for (const struct command_option *row = command->options; row && row->name; row++) {
+            if (row->value)
+                expect_usage(command, type(command, "--%s", row->name), "needs a value");
+            for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
+                expect_failure(command, type(command, "--%s=%s " STRAYS, row->name, values[i]));
+                /* The next word is its value, even if it looks like an option. */
+                if (row->value)
+                    expect_failure(command, type(command, "--%s %s " STRAYS, row->name, values[i]));
+            }
+        }
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_stray_word_is_named),
+        cmocka_unit_test(test_unknown_options_are_refused),
+        cmocka_unit_test(test_mistakes_at_each_option),
+    };
+    char place[256];
+
+    /* A verb that accepts its words finds no node, and can make no file. */
+    if (setenv("GOSSIP_DIR", "/dev/null/node", 1) < 0 ||
+        !scratch_directory("mistakes", place, sizeof(place)) || chdir(place) < 0 ||
+        rmdir(place) < 0)
+        return 1;
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
