@@ -26,7 +26,7 @@ static enum exit_code run(int argc, char **argv)
         return EXIT_USAGE;
     }
     /* Accept these as verbs, since people try them first. */
-    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0)
+    if (command_is_help(argv[1]))
         argv[1] = help;
     if (strcmp(argv[1], "--version") == 0)
         argv[1] = version;

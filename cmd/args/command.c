@@ -96,6 +96,11 @@ static const struct command_option *find_abbreviated(const struct command *comma
     return is_only ? found : NULL;
 }
 
+bool command_is_help(const char *word)
+{
+    return strcmp(word, "-h") == 0 || strcmp(word, "-help") == 0 || strcmp(word, "--help") == 0;
+}
+
 /* word begins with a dash. Returns NULL if it names no option. */
 static const struct command_option *find_named(const struct command_line *line, const char *word)
 {
@@ -105,7 +110,7 @@ static const struct command_option *find_named(const struct command_line *line, 
     if (strcmp(word, "-v") == 0)
         return find_exact(line->command, "verbose", strlen("verbose"));
     if (word[1] != '-')
-        return word[1] == 'h' && !line->is_of_program ? &help : NULL;
+        return command_is_help(word) && !line->is_of_program ? &help : NULL;
     if (line->is_of_program)
         return command_find_option(line->command, word + 2, size);
     option = find_exact(line->command, word + 2, size);

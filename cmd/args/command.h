@@ -145,6 +145,9 @@ bool command_line_read_key(struct command_line *line, const char *option, const 
 /* Prints that there is no verb called name. */
 enum exit_code command_refuse_verb(const char *name, const char *next);
 
+/* Whether word is -h, -help or --help. */
+bool command_is_help(const char *word);
+
 /* Prints the help of a verb. */
 void command_help(const struct command *command);
 

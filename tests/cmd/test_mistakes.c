@@ -123,6 +123,25 @@ static void test_unknown_options_are_refused(void **state)
     }
 }
 
+static void test_only_three_words_with_dashes_ask_for_help(void **state)
+{
+    static const char *const asking[] = {"-h", "-help", "--help"};
+    static const char *const others[] = {"-hQ3x", "-xQ3x", "-hh", "-h=1", "-helpful", "-hidden"};
+
+    (void)state;
+    for (size_t verb = 0; verb < command_count; verb++) {
+        const struct command *command = commands[verb];
+
+        for (size_t i = 0; i < sizeof(asking) / sizeof(asking[0]); i++) {
+            struct outcome outcome = type(command, "stray %s", asking[i]);
+
+            expect(outcome.code == EXIT_OK && outcome.wants_help, command, &outcome);
+        }
+        for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+            expect_usage(command, type(command, "stray %s", others[i]), others[i]);
+    }
+}
+
 static void test_mistakes_at_each_option(void **state)
 {
     static const char *const values[] = {"",     "0",     "-1", "1.5",    "10s",
@@ -133,6 +152,7 @@ static void test_mistakes_at_each_option(void **state)
         const struct command *command = commands[verb];
 
         for (const struct command_option *row = command->options; row && row->name; row++) {
+            expect_usage(command, type(command, "-%s", row->name), "two dashes");
             if (row->value)
                 expect_usage(command, type(command, "--%s", row->name), "needs a value");
             for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
@@ -150,6 +170,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_stray_word_is_named),
         cmocka_unit_test(test_unknown_options_are_refused),
+        cmocka_unit_test(test_only_three_words_with_dashes_ask_for_help),
         cmocka_unit_test(test_mistakes_at_each_option),
     };
     char place[256];
