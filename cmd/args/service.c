@@ -38,7 +38,8 @@ const char *service_start_step(const char *path)
                  "start gossip@%s`",
                  word.text, word.text);
     else
-        snprintf(step, sizeof(step), "start it with `gossip node --dir %s`", word.text);
+        snprintf(step, sizeof(step), "start it with `gossip node --dir %s` and its usual options",
+                 word.text);
     return step;
 }
 

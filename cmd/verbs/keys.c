@@ -57,7 +57,13 @@ const struct command command_keys = {
     .text =
         "Lists the keys that begin with PREFIX and have a value, sorted byte by byte. Works on a\n"
         "running and on a stopped node. For the node's public key, see `gossip key`.\n",
-    .notes = "Backslashes and control characters in keys are escaped. --json has the exact keys.\n",
+    .notes =
+        "Backslashes and control characters in keys are escaped. --json has the exact keys.\n"
+        "\n"
+        "At a stopped node, this verb locks the directory until its output is read. So a loop "
+        "such\n"
+        "as `gossip keys | while read key; do gossip get \"$key\"; done` waits for its own lock,\n"
+        "and fails if the list is long. Save the list in a file first, or use `gossip view`.\n",
     .json = "one object a line: key, and count of its values",
     .options = keys_options,
     .examples = "  gossip keys --dir n1 cart/\n"

@@ -32,7 +32,8 @@ class CommandTest(CommandFixture):
         self.check(result, OK)
         for verb in VERBS:
             self.assertRegex(result.out.decode(), r"(?m)^  %s " % verb)
-        self.check(gossip("--help"), OK, out=result.out)
+        for word in "--help", "-help", "-h":
+            self.check(gossip(word), OK, out=result.out)
         self.check(gossip("--version"), OK)
         self.assertRegex(gossip("--version").out.decode(), r"^gossip \d+\.\d+\.\d+\n$")
         for verb in VERBS:
@@ -178,7 +179,16 @@ class CommandTest(CommandFixture):
             os.chmod(os.path.join(directory, "node.key"), mode)
             self.refuse_node(directory, PERMISSION, ["node.key", "%04o" % mode, "chmod 600"])
         for verb in ["clock"], ["log"], ["verify"], ["relation", "n1:1", "n1:2"]:
-            self.check(gossip(*verb, "--dir", directory), PERMISSION, err="chmod 600")
+            self.check(gossip(*verb, "--dir", directory), PERMISSION, err=["chmod 600", "move the node's directory"])
+
+    def test_advice_for_a_key_on_a_disk_without_modes_works(self):
+        key = os.path.join(self.init(), "cluster.key")
+        os.chmod(key, 0o755)
+        init = ["init", "--dir", self.path("n2"), "--name", "n2", "--cluster"]
+        self.check(gossip(*init, key), PERMISSION, err="pipe it with cat into `--cluster -`")
+        redirected = gossip("-c", '"$@" <"$0"', key, GOSSIP, *init, "-", command="sh")
+        self.check(redirected, PERMISSION, err=["`chmod 600 FILE`", "with cat"])
+        self.check(gossip("-c", 'cat "$0" | "$@"', key, GOSSIP, *init, "-", command="sh"), OK)
 
     def test_missing_parts(self):
         directory = self.init()
@@ -235,7 +245,9 @@ class CommandTest(CommandFixture):
         self.assertEqual((late.code, late.out), (75, b""))
         # The second is right where no resolver answers.
         self.assertRegex(late.err, '"nowhere.invalid" has no address|no answer for the name "nowhere.invalid"')
-        self.refuse_addresses(directory, "127.0.0.1", [], "127.0.0.1")
+        self.refuse_addresses(directory, "127.0.0.1", [], ["127.0.0.1", "port is missing"])
+        self.refuse_addresses(directory, "7002", [], ['"7002"', "a colon before the port", " :7001"])
+        self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "7002"], ['"7002"', "a colon before the port"])
         self.refuse_addresses(directory, "127.0.0.1:99999", [], "99999")
         self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "nowhere.invalid:0"], "port 0")
         self.refuse_addresses(directory, "[::1]:0", ["--join", "127.0.0.1:7001"], "IPv6")
@@ -266,7 +278,7 @@ class CommandTest(CommandFixture):
         # Nor where a socket has stayed behind.
         self.start(directory).end(signal.SIGKILL)
         self.assertTrue(os.path.exists(os.path.join(directory, "api.sock")))
-        self.check(gossip("publish", "x", "--dir", directory), NO_NODE, err="no node is running")
+        self.check(gossip("publish", "x", "--dir", directory), NO_NODE, err=["no node is running", "its usual options"])
         node = self.start(directory)
         self.check(gossip("publish", "x", "--dir", directory), OK, out=b"n1:1\n")
         node.end()

@@ -52,7 +52,7 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
     else
         api_answer_error(response, 503, EXIT_NO_NODE,
                          "the node has never had all values, and is not running",
-                         "start it with `gossip node`");
+                         "start it with `gossip node` and its usual options");
     return true;
 }
 

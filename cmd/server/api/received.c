@@ -195,7 +195,8 @@ bool api_await_left(const struct subject *subject, struct api_wait *wait,
                      wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
                                         : "this node has left already, and is not running",
                      wait->dot.seq == 0
-                         ? "start it with `gossip node{dir}`, or, if it will never run again, run "
+                         ? "start it with `gossip node{dir}` and its usual options, or, if it will "
+                           "never run again, run "
                            "`gossip remove` at another node"
                          : "if `gossip members` at another node does not show that, start "
                            "this one and repeat the command",
