@@ -124,6 +124,12 @@ def check_needs() -> None:
                  f"On Debian or Ubuntu:\n\n    sudo apt-get install {' '.join(sorted(packages))}\n")
 
 
+def avoid_broken_cache() -> None:
+    """Meson finds ccache by itself, and ccache ends a build if it cannot write its folders."""
+    if not shutil.which("bash") or "CCACHE_DIR=" in output("bash", ROOT / "scripts/setup", "cache"):
+        os.environ["CCACHE_DISABLE"] = "1"
+
+
 def run(*words: str | Path) -> None:
     # With these two, pip would hide a Meson that was installed by pip.
     environment = {name: value for name, value in os.environ.items()
@@ -210,6 +216,7 @@ def compile_c(settings: Settings) -> tuple[dict[str, bytes], str]:
     bundles = (settings or {}).get("bundle") != "no" and all(map(shutil.which, ["patchelf", "dpkg-query"]))
     targets["gossip_node/gossip" if bundles else script] = "cmd/gossip"
     check_needs()
+    avoid_broken_cache()
     # Beside the sources, the compiler's command lines are the same each time, so ccache can help.
     parent = ROOT if os.access(ROOT, os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="build-wheel-", dir=parent) as build:

@@ -12,6 +12,7 @@ test('symbols_linked',
 scripts = {
   'api_page': {'args': [tree / 'cmd/server/api/routes.c', tree / 'docs/reference/api.md',
     tree / 'docs/man/gossip-api.7.scd'], 'suites': ['structure'], 'quick': true},
+  'build_cache': {'args': [], 'suites': ['structure'], 'timeout': 300},
   'completion': {'args': [gossip_command, completion_bash], 'depends': [completion_zsh, completion_fish],
     'quick': true},
   'deploy': {'args': [tree, gossip_command, meson.project_version()], 'quick': true},
