@@ -315,8 +315,10 @@ const char *cause_of_read_only(const struct subject *subject, struct telling *te
 
     text_print(&telling->cause, "%s, so the node takes no writes", full.cause);
     if (more.others_in_the_way > 0)
-        text_print(&telling->cause, "; the other files take %s, so pruning would not help",
-                   units_write_size(more.others_in_the_way).text);
+        text_print(&telling->cause, "; the other files take %s, so %s",
+                   units_write_size(more.others_in_the_way).text,
+                   more.is_crowded_out ? "pruning would not help"
+                                       : "it prunes only to follow its peers");
     if (strcmp(full.remedy, VOLUME_REMEDY) == 0) {
         text_print(&telling->step, "free %s on the node's volume",
                    units_write_size(more.volume_lacks).text);

@@ -85,6 +85,7 @@ static const char *const names[ACTIONS] = {
     [ACTION_REBOOT] = "reboot",
     [ACTION_ACCESS] = "access",
     [ACTION_LIMIT] = "limit",
+    [ACTION_OTHER_FILES] = "other-files",
 };
 
 const char *action_name(enum action_kind kind)
@@ -170,6 +171,9 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     }
     case ACTION_LIMIT:
         snprintf(detail, sizeof(detail), "%" PRIu64 " bytes", action->number);
+        break;
+    case ACTION_OTHER_FILES:
+        snprintf(detail, sizeof(detail), "n%u: %" PRIu64 " bytes", node, action->number);
         break;
     case ACTION_ACCESS:
         snprintf(detail, sizeof(detail),

@@ -258,6 +258,25 @@ void plan_restorable(struct plan *plan, uint64_t seed)
     plan_sort(plan);
 }
 
+/* A file appears whole or grows in steps, and may go again. Most sizes are about where a node
+ * stops writing, and then stops following its peers. */
+static void draw_other_files(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = draw_action(plan, lots, ACTION_OTHER_FILES);
+    uint64_t percent =
+        splitmix_between(lots, one_in(lots, 3) ? 1 : 70, one_in(lots, 3) ? 150 : 100);
+    uint64_t steps = one_in(lots, 2) ? 1 : splitmix_between(lots, 2, 12);
+    uint64_t pause_ms = (plan->wild_ms - action.at_ms) / (steps + 1);
+
+    for (uint64_t step = 1; step <= steps; step++) {
+        action.number = GOSSIP_STORE_MAX_LEAST / 100 * percent * step / steps;
+        add_later(plan, action, ACTION_OTHER_FILES, (step - 1) * pause_ms);
+    }
+    action.number = 0;
+    if (one_in(lots, 3))
+        add_later(plan, action, ACTION_OTHER_FILES, steps * pause_ms);
+}
+
 void plan_small_disks(struct plan *plan, uint64_t seed)
 {
     struct splitmix lots = {seed ^ UINT64_C(0x736d616c)};
@@ -298,6 +317,8 @@ void plan_small_disks(struct plan *plan, uint64_t seed)
         plan->retention =
             (struct gossip_retention){.size = sizeof(plan->retention), .keep_events = 1000000};
     }
+    for (unsigned i = 0; i < plan->options.nodes && !one_in(&lots, 3); i++)
+        draw_other_files(plan, &lots);
     plan_sort(plan);
 }
 

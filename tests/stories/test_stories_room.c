@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "cmd/sim/world/world_state.h"
 #include "gossip/format/salvaged.h"
@@ -86,6 +87,106 @@ static void end_in_step(struct story *story)
     for (unsigned i = 0; i < story->nodes; i++)
         story_tells(story->world, i, "writes");
     story_end(story);
+}
+
+static struct gossip_room room_of(struct world *world, unsigned node)
+{
+    struct gossip_room room = {.size = sizeof(room)};
+
+    assert_int_equal(gossip_room(world_gossip(world, node), &room), GOSSIP_OK);
+    return room;
+}
+
+static void expect_status(struct world *world, unsigned node, const char *part)
+{
+    struct text reason = {0};
+
+    assert_false(world_is_healthy(world, node, &reason));
+    if (strstr(reason.data, part) == NULL)
+        fail_msg("%s", reason.data);
+    text_clear(&reason);
+}
+
+enum { CROWDED_LIMIT = 16 * MIB, REPLICA = 1 };
+
+/* The replica has a history and some values, and then no room for any write of its own. */
+static struct world *begin_crowded(struct story *story, unsigned values, unsigned percent)
+{
+    struct world *world = begin(story, 2, CROWDED_LIMIT);
+
+    write_events(world, 2 * MIB);
+    write_values(world, values);
+    story_meet(world);
+    world_set_other_files(world, REPLICA, (uint64_t)CROWDED_LIMIT / 100 * percent);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    assert_int_equal(try_write(world, REPLICA, "own", 0), GOSSIP_ERR_FULL);
+    assert_int_equal(room_of(world, REPLICA).pruned, 0);
+    return world;
+}
+
+static void end_crowded(struct story *story)
+{
+    world_set_other_files(story->world, REPLICA, 0);
+    world_run(story->world, STORY_MINUTE_MS);
+    end_in_step(story);
+}
+
+STORY(crowded_replica_follows_its_peer, .stores = ON_SQLITE, .seeds = 1)
+{
+    enum { WRITES = 100 };
+
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        struct world *world = begin_crowded(story, 3, 90);
+
+        if (restarts) {
+            world_stop(world, REPLICA);
+            world_start(world, REPLICA);
+        }
+        for (unsigned i = 0; i < WRITES; i++) {
+            assert_int_equal(try_write(world, 0, "k0", 0), GOSSIP_OK);
+            assert_true(world_run_until(world, world_agrees, STORY_MINUTE_MS));
+            world_run(world, 100);
+        }
+        assert_true(world_values_agree(world));
+        /* Each failed save costs a rebuild of the node. */
+        assert_in_range(world_gossip(world, REPLICA)->full_saves, 0, WRITES / 10);
+        expect_status(world, REPLICA, "prunes only to follow its peers");
+        assert_int_equal(try_write(world, REPLICA, "own", 0), GOSSIP_ERR_FULL);
+        end_crowded(story);
+    }
+}
+
+STORY(own_deletes_cost_a_crowded_node_no_history, .stores = ON_SQLITE, .seeds = 1)
+{
+    struct world *world = begin_crowded(story, 3, 90);
+
+    assert_int_equal(
+        world_tell_with(world, REPLICA,
+                        &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                     .key = "k0",
+                                                     .deletes = true}),
+        GOSSIP_OK);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    assert_true(world_agrees(world));
+    assert_int_equal(room_of(world, REPLICA).pruned, 0);
+    end_crowded(story);
+}
+
+STORY(crowded_replica_keeps_its_history_if_its_values_do_not_fit, .stores = ON_SQLITE, .seeds = 1)
+{
+    struct world *world = begin_crowded(story, 80, 90);
+
+    assert_int_equal(try_write(world, 0, "k0", 0), GOSSIP_OK);
+    for (unsigned seconds = 0; seconds < 120; seconds++) {
+        struct gossip_health health = {.size = sizeof(health)};
+
+        world_run(world, STORY_SECOND_MS);
+        assert_int_equal(gossip_health(world_gossip(world, REPLICA), 1, &health), GOSSIP_OK);
+        assert_int_not_equal(health.progress, GOSSIP_PROGRESS_FOLLOWING);
+    }
+    assert_int_equal(room_of(world, REPLICA).pruned, 0);
+    expect_status(world, REPLICA, "pruning would not help");
+    end_crowded(story);
 }
 
 STORY(restored_writer_rejoins, .stores = ON_SQLITE, .seeds = 1)

@@ -143,10 +143,24 @@ static int saver_finish(struct gossip_saver *base, const char **ret_name)
     return GOSSIP_OK;
 }
 
+static int saver_measure(struct gossip_saver *base, uint64_t *ret_bytes)
+{
+    *ret_bytes = ((struct world_saver *)base)->node->other_files;
+    return GOSSIP_OK;
+}
+
 const struct gossip_saver_ops world_saver_ops = {.size = sizeof(world_saver_ops),
                                                  .write = saver_write,
                                                  .finish = saver_finish,
-                                                 .discard = saver_discard};
+                                                 .discard = saver_discard,
+                                                 .measure = saver_measure};
+
+void world_set_other_files(struct world *world, unsigned number, uint64_t bytes)
+{
+    if (world->nodes[number].other_files != bytes)
+        world_narrate(world, "other files of n%u take %" PRIu64 " bytes", number + 1, bytes);
+    world->nodes[number].other_files = bytes;
+}
 
 void world_set_limit(struct world *world, uint64_t bytes)
 {

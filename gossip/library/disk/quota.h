@@ -24,7 +24,8 @@
  *   full     About one step is left (room.is_full), and that is kept for the events of peers. A
  *            write waits while pruning makes progress. Else it fails. Deletes go on.
  *   crowded  It is full, and other files leave so little of the limit that even an empty store
- *            would stay so. The node prunes nothing for the limit (is_crowded_out).
+ *            would stay so. Pruning cannot bring writes back, so the node prunes only to take
+ *            the events of its peers (enum crowding).
  *   over     The store has not been below its level since the start, and it is blocked or far too
  *            large. Usually its limit is new or lower, and leaves no room for what pruning adds.
  *            The start may then exceed the limit, and so may one of two ways down: slices if the
@@ -45,11 +46,18 @@ enum blockage {
     BLOCKED_WITH_RESERVE,
 };
 
+enum crowding {
+    UNCROWDED,
+    CROWDED,         /* The node keeps its history while it lacks nothing, or has room for it. */
+    CROWDED_PRUNING, /* The limit has refused events of a peer, and the node still lacks some. */
+    CROWDED_OUT,     /* Not even the values would fit, so the node keeps its history. */
+};
+
 /* All zero at first, and for a store without a limit. */
 struct quota {
     bool is_tight;
     bool is_near;
-    bool is_crowded_out;
+    enum crowding crowding;
     struct live_size live_size;
     uint64_t wanted;    /* Extra room to keep free, because a large save did not fit. */
     uint64_t wanted_ms; /* When to forget wanted. */
