@@ -5,6 +5,7 @@ usage: cli_files.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose test
 """
 
 import contextlib
+import fcntl
 import json
 import os
 import re
@@ -17,9 +18,10 @@ import subprocess
 import sys
 import threading
 import unittest
+from pathlib import Path
 
 from fixture import (CONFIGURATION, DAMAGED, GOSSIP, LOCKED, NO, OK, PATIENCE, USAGE, CommandFixture,
-                     environment, gossip, read_vectors, wait_until)
+                     environment, gossip, in_namespaces, read_vectors, wait_until)
 from set_back import set_back
 
 
@@ -90,6 +92,7 @@ class CommandTest(CommandFixture):
         self.addCleanup(listener.close)
         listener.bind(os.path.join(directory, "api.sock"))
         listener.listen()
+        makes = threading.Event()
 
         def answer():
             while True:
@@ -102,6 +105,8 @@ class CommandTest(CommandFixture):
                     while lines.readline().strip():
                         pass
                     begins = request.startswith(b"POST")
+                    if begins and makes.is_set():
+                        Path(path).touch()
                     told = json.dumps({"backup": path if begins else "/of/another.db",
                                        "done": not begins}).encode()
                     connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
@@ -110,9 +115,66 @@ class CommandTest(CommandFixture):
 
         threading.Thread(target=answer, daemon=True).start()
         self.check(gossip("backup", "--dir", directory, path), NO, err=[path, "another backup"])
-        with open(path, "wb"):
-            pass
+        makes.set()
         self.check(gossip("backup", "--dir", directory, path), OK)
+
+    def print_backup(self, directory, *before):
+        done = gossip(*before, GOSSIP, "backup", "--dir", directory, "-", command="env")
+        self.check(done, OK)
+        self.assertEqual((done.out[:15], done.err), (b"SQLite format 3", ""))
+
+    def test_backup_to_a_pipe_removes_only_abandoned_copies(self):
+        directory = self.init()
+        node = self.start(directory)
+        name = "printing-%015x.db.for-a-pipe"
+        abandoned = [name % 1, name % 2 + ".copying", name % 2 + ".copying-wal", name % 2 + ".copying.lock"]
+        being_written = [name % 3 + ".copying", name % 3 + ".copying.lock"]
+        of_users = ["printing-2027.db", "printing-2027.db.for-a-pipe", "printing-"]
+
+        def left():
+            return sorted(file for file in os.listdir(directory) if file.startswith("printing"))
+
+        for file in abandoned + being_written + of_users:
+            Path(directory, file).touch()
+        with open(os.path.join(directory, being_written[1]), "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.print_backup(directory, "flock", directory)  # As a job of cron may.
+        self.assertEqual(left(), sorted(being_written + of_users))
+
+        # The node finishes the copy of a command that is held up.
+        node.process.send_signal(signal.SIGSTOP)
+        with subprocess.Popen([GOSSIP, "backup", "--dir", directory, "-"], stdout=subprocess.DEVNULL) as held:
+            self.addCleanup(node.process.send_signal, signal.SIGCONT)
+            try:
+                wait_until(lambda: left() == sorted(of_users) and "poll" in Path(f"/proc/{held.pid}/wchan").read_text("ascii"),
+                           "it has asked the node")
+                held.send_signal(signal.SIGSTOP)
+                node.process.send_signal(signal.SIGCONT)
+                wait_until(lambda: [file[-4:] for file in left() if file not in of_users] == ["pipe"], "the copy is complete")
+                in_use = left()
+                self.print_backup(directory)
+                self.assertEqual(left(), in_use)
+            finally:
+                held.kill()
+        self.print_backup(directory)
+        self.assertEqual(left(), sorted(of_users))
+
+    @in_namespaces("-mn")
+    def test_backup_of_a_node_with_its_own_files(self):
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        directory, folder = self.init(), self.path("backups")
+        os.mkdir(folder)
+        Path(folder, "old.db").touch()
+        with subprocess.Popen(["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none "$0" && exec "$@"', folder, GOSSIP,
+                               "node", "--dir", directory, "--listen", "127.0.0.1:0"], stderr=subprocess.DEVNULL) as node:
+            try:
+                self.check(gossip("wait", "--dir", directory, "up", "--timeout", f"{PATIENCE}s"), OK)
+                for file, said in ("new.db", "there is no such file"), ("old.db", "an older file"):
+                    done = gossip("backup", "--dir", directory, f"{folder}/{file}")
+                    self.assertEqual((done.code, file in done.err, said in done.err), (OK, True, True), done)
+                self.check(gossip("backup", "--dir", directory, self.path("shared.db")), OK)
+            finally:
+                node.terminate()
 
     # ---- Recovery. ----
 
