@@ -1,15 +1,20 @@
-"""Vector clocks as values. The C library does the arithmetic, and reads and writes the text."""
+"""Vector clocks as values. The C library does the arithmetic.
+
+This file reads and writes the text itself, because the C functions call back for each name. With
+the GIL held, such a call hangs in a subinterpreter. Without it, each name waits for a busy thread.
+"""
 
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import operator
+import re
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
 
 from . import _library as c
-from ._errors import BY_CODE, Error, Invalid, check
+from ._errors import BY_CODE, Error, Invalid, Limit, check
+
+_NAME = rb"[^\0- \x7f,:{}]{1,%d}" % (c.GOSSIP_VCLOCK_NAME_MAX - 1)
 
 
 class Clock(Mapping[str, int]):
@@ -27,7 +32,9 @@ class Clock(Mapping[str, int]):
         given = {**(_parse(source) if isinstance(source, str) else source), **counters}
         with _structs(given) as (names, [struct]):
             self._counters = _counters_of(struct, names)
-            _text_of(struct, names)  # Judges the names.
+        for name in names:
+            if not re.fullmatch(_NAME, c.encode(name, "an author")) and name in self._counters:
+                raise Invalid(f"{name!r:.200} is no author's name; use names such as n1")
 
     @classmethod
     def _of(cls, counters: dict[str, int]) -> Clock:
@@ -77,8 +84,7 @@ class Clock(Mapping[str, int]):
         return len(self._counters)
 
     def __str__(self) -> str:
-        with _structs(self) as (names, [struct]):
-            return _text_of(struct, names)
+        return "{" + " ".join(f"{name}:{self[name]}" for name in self if self[name]) + "}"
 
     def __repr__(self) -> str:
         return f"Clock({dict(self)})"
@@ -109,35 +115,34 @@ def _counters_of(struct: c.gossip_vclock, names: list[str]) -> dict[str, int]:
     return dict(zip((names[author] for author in authors), struct.counters[:struct.count]))
 
 
-def _text_of(struct: c.gossip_vclock, names: list[str]) -> str:
-    encoded = [c.encode(name, "an author") for name in names]
-
-    def write_name(_: None, author: int, buffer: int, size: int) -> int:
-        ctypes.memmove(buffer, encoded[author] + b"\0", min(len(encoded[author]) + 1, size))
-        return len(encoded[author]) if len(encoded[author]) < size else Invalid.code
-
-    text = ctypes.c_void_p()
-    result = c.server().vclock_to_text(struct, c.WriteName(write_name), None, text)
-    if result == Invalid.code:
-        raise Invalid(f"one of {names!r:.200} is no author's name; use names such as n1")
-    check(result, "print a clock")
-    return c.take_text(c.server(), text)
-
-
 def _parse(text: str) -> dict[str, int]:
-    numbers: dict[bytes, int] = {}
+    data = c.encode(text, "a clock")
+    counters: dict[str, int] = {}
 
-    def find_name(_: None, name: int, size: int, ret_author: Any) -> int:
-        ret_author[0] = numbers.setdefault(ctypes.string_at(name, size), len(numbers))
-        return 0
+    def refusal(where: int, kind: type[Error] = Invalid) -> Error:
+        return kind(f"{text[:200]!r} is no clock, from byte {where} on; write one as {{n1:3 n2:1}}")
 
-    struct, where, encoded = c.gossip_vclock(), ctypes.c_size_t(), c.encode(text, "a clock")
-    result = c.server().vclock_from_text(struct, encoded, len(encoded), c.FindName(find_name), None,
-                                         where)
-    if result < 0:
-        raise BY_CODE.get(result, Error)(
-            f"{text[:200]!r} is no clock, from byte {where.value} on; write one as {{n1:3 n2:1}}")
-    try:
-        return _counters_of(struct, [name.decode() for name in numbers])
-    finally:
-        c.server().vclock_clear(struct)
+    def match(pattern: bytes, start: int) -> re.Match[bytes]:
+        found = re.compile(pattern).match(data, start)
+        assert found  # Each part of each pattern is optional.
+        return found
+
+    opening = match(rb" *(\{)? *", 0)
+    at, has_comma = opening.end(), False
+    while has_comma or data[at:at + 1] not in (b"", b"}"):
+        entry = match(rb"(?:(%s)(?::(?:(0(?!\d)|[1-9]\d{0,19})|0)?)?)?" % _NAME, at)
+        after = match(rb" *(,)? *", entry.end())
+        if entry[2] is None:
+            raise refusal(entry.end())
+        if int(entry[2]) > c.GOSSIP_COUNTER_MAX:
+            raise refusal(entry.start(2), Limit)
+        if entry[1].decode() in counters:
+            raise refusal(at)
+        counters[entry[1].decode()] = int(entry[2])
+        at, has_comma = after.end(), bool(after[1])
+        if not after[0] and data[at:at + 1] not in (b"", b"}"):
+            raise refusal(at)
+    closing = match(rb"(\} *)?" if opening[1] else b"", at)
+    if closing.end() < len(data) or (opening[1] and not closing[1]):
+        raise refusal(closing.end())
+    return counters

@@ -16,6 +16,7 @@ GOSSIP_CHANGE_KEY = 1
 GOSSIP_CHANGE_CURRENT = 2
 GOSSIP_IF_UNCHANGED, GOSSIP_IF_ABSENT, GOSSIP_NEVER = 1, 2, 3
 GOSSIP_VCLOCK_NAME_MAX = 96
+GOSSIP_COUNTER_MAX = 2**62
 
 EXPLANATION_SIZE = 2048
 
@@ -103,14 +104,12 @@ class gossip_sim_program(Structure):
                 ("command", Command), ("end", End)]
 
 
-WriteName = CFUNCTYPE(c_int, c_void_p, c_uint32, c_void_p, c_size_t)
-FindName = CFUNCTYPE(c_int, c_void_p, c_void_p, c_size_t, POINTER(c_uint32))
-
 _CLOCK = POINTER(gossip_vclock)
 _RET = POINTER(c_void_p)
 
 # Each function with its result and its arguments. A QUICK one keeps the GIL, because taking it back
 # from a busy thread costs 5 ms. A SLOW one may wait for the disk, so it lets other threads run.
+# One that calls back must be SLOW: in a subinterpreter, the callback would wait for its own GIL.
 QUICK, SLOW = True, False
 Functions = dict[str, tuple[Any, ...]]
 
@@ -140,12 +139,9 @@ CORE: Functions = {
     "values_open": (SLOW, c_int, c_void_p, POINTER(gossip_query), _RET),
     "vclock_clear": (QUICK, None, _CLOCK),
     "vclock_compare": (QUICK, c_int, _CLOCK, _CLOCK),
-    "vclock_from_text": (QUICK, c_int, _CLOCK, c_char_p, c_size_t, FindName, c_void_p,
-                         POINTER(c_size_t)),
     "vclock_meet": (QUICK, None, _CLOCK, _CLOCK),
     "vclock_merge": (QUICK, c_int, _CLOCK, _CLOCK),
     "vclock_set": (QUICK, c_int, _CLOCK, c_uint32, c_uint64),
-    "vclock_to_text": (QUICK, c_int, _CLOCK, WriteName, c_void_p, _RET),
     "view_close": (QUICK, None, c_void_p),
     "view_next": (SLOW, c_int, c_void_p, POINTER(gossip_change)),
     "view_only_alive": (QUICK, c_int, c_void_p),
@@ -186,7 +182,8 @@ def _load(name: str, functions: Functions) -> SimpleNamespace:
     path = own if os.path.exists(own) else file
     try:
         handles = {SLOW: ctypes.CDLL(path), QUICK: ctypes.PyDLL(path)}
-        library = SimpleNamespace(handle=handles[QUICK], free=handles[QUICK].free)
+        # The process may have replaced malloc(), and the library's handle would find libc's free().
+        library = SimpleNamespace(handle=handles[QUICK], free=ctypes.PyDLL(None).free)
         library.free.restype, library.free.argtypes = None, [c_void_p]
         for function, (speed, result, *arguments) in functions.items():
             call = handles[speed][f"gossip_{function}"]

@@ -8,7 +8,7 @@ from support import ROOT
 
 from gossip_node import _errors, _library
 
-HEADERS = ["gossip.h", "membership.h", "reader.h", "server.h", "sim.h", "values.h", "view.h"]
+HEADERS = ["gossip.h", "limits.h", "membership.h", "reader.h", "server.h", "sim.h", "values.h", "view.h"]
 
 
 def compile_c(lines):
