@@ -18,7 +18,7 @@ import (
 )
 
 func must(err error) {
-	for _, kind := range []error{gossip.ErrMaybeWritten, gossip.ErrPermission, gossip.ErrTooOld, context.DeadlineExceeded} {
+	for _, kind := range []error{gossip.ErrUnconfirmed, gossip.ErrMaybeWritten, gossip.ErrPermission, gossip.ErrTooOld, context.DeadlineExceeded} {
 		if errors.Is(err, kind) {
 			log.Fatalf("is %q: %v", kind, err)
 		}
@@ -102,6 +102,11 @@ func main() {
 		count(ctx, node, number(2), number(3))
 	case "values":
 		values(ctx, node, number(2))
+	case "copies":
+		node.ReceivedBy = number(2)
+		count(ctx, node, 1, 1)
+		must(node.Put(ctx, "flag/k", nil))
+		must(node.Delete(ctx, "flag/k"))
 	case "get":
 		got, err := node.Get(ctx, words[2])
 		must(err)
