@@ -126,7 +126,7 @@ def check_needs() -> None:
 
 def avoid_broken_cache() -> None:
     """Meson finds ccache by itself, and ccache ends a build if it cannot write its folders."""
-    if not shutil.which("bash") or "CCACHE_DIR=" in output("bash", ROOT / "scripts/setup", "cache"):
+    if not shutil.which("bash") or re.search("_(DIR|TEMPDIR|DISABLE)=", output("bash", ROOT / "scripts/setup", "cache")):
         os.environ["CCACHE_DISABLE"] = "1"
 
 

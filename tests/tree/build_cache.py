@@ -26,7 +26,7 @@ class BuildCache(unittest.TestCase):
         self.home = self.place / "home"
         self.home.mkdir()
         self.environment = {"HOME": str(self.home), "CCACHE_STATSLOG": str(self.place / "stats"),
-                            "PATH": f"/usr/bin:{os.environ['PATH']}", "PYTHONPATH": "python"}
+                            "PATH": f"/usr/bin:{os.environ['PATH']}", "PYTHONPATH": "python", "CDPATH": "."}
 
     def checkout(self, name="a checkout", second="int b;\n"):
         root = self.place / name
@@ -65,7 +65,7 @@ class BuildCache(unittest.TestCase):
         self.assertEqual(self.compiled(self.checkout("first"), "scripts/build"), (0, 2))
         self.assertEqual(self.compiled(self.checkout("second"), "scripts/build"), (0, 0))
         self.assertEqual(self.compiled(self.checkout("pip"), "python3", "-c", LIKE_PIP), (0, 2))
-        self.environment |= {"CCACHE_READONLY": "1", "CCACHE_TEMPDIR": str(self.place / "tmp")}
+        self.environment |= {"CCACHE_READONLY": "1"}
         subprocess.run(["chmod", "-R", "a-w", cache], check=True)
         self.assertEqual(self.compiled(self.checkout("reader"), "scripts/build"), (0, 0))
 
@@ -82,6 +82,12 @@ class BuildCache(unittest.TestCase):
                 self.assertEqual(self.compiled(root, "scripts/build"), (0, 2))
                 self.assertEqual(self.compiled(root, "scripts/compile", "build-gcc"), (0, 0))
                 self.assertEqual(self.compiled(root, "python3", "-c", LIKE_PIP)[0], 0)
+
+    def test_the_build_does_without_a_cache_if_none_can_be_written(self):
+        self.environment["HOME"] = "/nonexistent"
+        root = self.checkout()
+        (root / f"build-cache-{USER.get('user', os.geteuid())}").mkdir(mode=0o500)
+        self.assertEqual(self.compiled(root, "scripts/build"), (0, 0))
 
 
 if __name__ == "__main__":
