@@ -239,7 +239,7 @@ void command_line_refuse_form(struct command_line *line, const char *expected)
     struct text found = {0};
 
     for (int i = 0; i < line->count; i++)
-        text_print(&found, "%s%.60s%s", i == 0 ? "; found \"" : " ", line->arguments[i],
+        text_print(&found, "%s%.60s%s", i == 0 ? "; the arguments are \"" : " ", line->arguments[i],
                    i == line->count - 1 ? "\"" : "");
     command_line_refuse(line, "%s%s", expected, found.data ? found.data : "");
     text_clear(&found);

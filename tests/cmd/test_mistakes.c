@@ -1,6 +1,6 @@
 /*
- * Ordinary mistakes at each verb and option of the tables. Each must be refused in words, before
- * the verb does any work.
+ * Ordinary mistakes at each verb and option of the tables. None may crash, succeed, or
+ * show the help. No verb finds a node here, so only the code for wrong usage shows a refusal.
  */
 #include "cmd/args/command.h"
 
@@ -123,7 +123,8 @@ static void test_unknown_options_are_refused(void **state)
     }
 }
 
-static void test_only_three_words_with_dashes_ask_for_help(void **state)
+/* --help can also be shortened, like any option with two dashes. */
+static void test_other_words_with_one_dash_do_not_ask_for_help(void **state)
 {
     static const char *const asking[] = {"-h", "-help", "--help"};
     static const char *const others[] = {"-hQ3x", "-xQ3x", "-hh", "-h=1", "-helpful", "-hidden"};
@@ -144,17 +145,22 @@ static void test_only_three_words_with_dashes_ask_for_help(void **state)
 
 static void test_mistakes_at_each_option(void **state)
 {
-    static const char *const values[] = {"",     "0",     "-1", "1.5",    "10s",
-                                         "n1:1", "--dir", "-h", "--help", "18446744073709551616"};
+    enum { NO_AMOUNTS = 5 }; /* The first values are no amount, and no word of a list. */
+    static const char *const values[] = {"",  "-1",  "-h",  "--dir", "18446744073709551616",
+                                         "0", "1.5", "10s", "n1:1",  "--help"};
 
     (void)state;
     for (size_t verb = 0; verb < command_count; verb++) {
         const struct command *command = commands[verb];
 
         for (const struct command_option *row = command->options; row && row->name; row++) {
+            bool is_judged = row->read == option_read_amount || row->read == option_read_word;
+
             expect_usage(command, type(command, "-%s", row->name), "two dashes");
             if (row->value)
                 expect_usage(command, type(command, "--%s", row->name), "needs a value");
+            for (size_t i = 0; i < NO_AMOUNTS && is_judged; i++)
+                expect_usage(command, type(command, "--%s=%s", row->name, values[i]), row->name);
             for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
                 expect_failure(command, type(command, "--%s=%s " STRAYS, row->name, values[i]));
                 /* The next word is its value, even if it looks like an option. */
@@ -170,7 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_stray_word_is_named),
         cmocka_unit_test(test_unknown_options_are_refused),
-        cmocka_unit_test(test_only_three_words_with_dashes_ask_for_help),
+        cmocka_unit_test(test_other_words_with_one_dash_do_not_ask_for_help),
         cmocka_unit_test(test_mistakes_at_each_option),
     };
     char place[256];

@@ -185,9 +185,9 @@ class CommandTest(CommandFixture):
         key = os.path.join(self.init(), "cluster.key")
         os.chmod(key, 0o755)
         init = ["init", "--dir", self.path("n2"), "--name", "n2", "--cluster"]
-        self.check(gossip(*init, key), PERMISSION, err="pipe it with cat into `--cluster -`")
+        self.check(gossip(*init, key), PERMISSION, err="from cat, as `--cluster -`")
         redirected = gossip("-c", '"$@" <"$0"', key, GOSSIP, *init, "-", command="sh")
-        self.check(redirected, PERMISSION, err=["`chmod 600 FILE`", "with cat"])
+        self.check(redirected, PERMISSION, err=["`chmod 600 FILE`", "from cat"])
         self.check(gossip("-c", 'cat "$0" | "$@"', key, GOSSIP, *init, "-", command="sh"), OK)
 
     def test_missing_parts(self):
@@ -246,7 +246,7 @@ class CommandTest(CommandFixture):
         # The second is right where no resolver answers.
         self.assertRegex(late.err, '"nowhere.invalid" has no address|no answer for the name "nowhere.invalid"')
         self.refuse_addresses(directory, "127.0.0.1", [], ["127.0.0.1", "port is missing"])
-        self.refuse_addresses(directory, "7002", [], ['"7002"', "a colon before the port", " :7001"])
+        self.refuse_addresses(directory, "7002", [], "write :7002 for all addresses")
         self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "7002"], ['"7002"', "a colon before the port"])
         self.refuse_addresses(directory, "127.0.0.1:99999", [], "99999")
         self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "nowhere.invalid:0"], "port 0")
