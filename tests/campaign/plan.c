@@ -555,6 +555,7 @@ static void draw_action(struct drawing *drawing, uint64_t at_ms, uint64_t *event
         add_later(drawing, &action, ACTION_START, lasting, 0);
         break;
     case ACTION_FULL_DISK:
+        drawing->plan->options.has_reserve = true; /* As every real node has. */
         action.number = skewed(drawing, 100000);
         add_later(drawing, &action, ACTION_FULL_DISK, lasting, UINT64_MAX);
         break;
