@@ -43,17 +43,21 @@ static void be_program(const char *program, const char *const *arguments)
 }
 
 static pid_t start(const char *program, const char *const *arguments, int space, const char *log,
-                   int death)
+                   int death, bool is_command)
 {
     pid_t parent = getpid();
-    pid_t pid = fork();
     sigset_t signals;
+    pid_t pid;
     int file;
 
+    signal(SIGCHLD, SIG_DFL); /* If it is ignored, the system throws exit codes away. */
+    pid = fork();
     if (pid != 0)
         return pid;
     child_signals(&signals);
     sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    if (is_command)
+        signals_restore_for_command();
     setpgid(0, 0);
     prctl(PR_SET_PDEATHSIG, death);
     file = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -67,13 +71,18 @@ static pid_t start(const char *program, const char *const *arguments, int space,
 
 pid_t child_start(const char *const *arguments, const char *log, int death)
 {
-    return start(NULL, arguments, -1, log, death);
+    return start(NULL, arguments, -1, log, death, false);
 }
 
 pid_t child_start_program(const char *program, const char *const *arguments, int space,
                           const char *log)
 {
-    return start(program, arguments, space, log, SIGKILL);
+    return start(program, arguments, space, log, SIGKILL, false);
+}
+
+pid_t child_start_command(const char *const *arguments, int space, const char *log)
+{
+    return start("/bin/sh", arguments, space, log, SIGKILL, true);
 }
 
 int child_code(int status)
@@ -131,7 +140,7 @@ enum exit_code child_init_with(const char *program, const char *verb, const char
         arguments[6] = "--cluster";
         arguments[7] = cluster;
     }
-    pid = start(program, arguments, -1, log, SIGTERM);
+    pid = start(program, arguments, -1, log, SIGTERM, false);
     if (pid < 0)
         return complain_of_system("cannot start", "a process", "end others, and try again");
     if (child_wait(pid) == EXIT_OK)

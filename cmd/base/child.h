@@ -26,6 +26,9 @@ pid_t child_start(const char *const *arguments, const char *log, int death);
 pid_t child_start_program(const char *program, const char *const *arguments, int space,
                           const char *log);
 
+/* The same for a shell that runs a user's command. Unlike a node, it ends at a closed pipe. */
+pid_t child_start_command(const char *const *arguments, int space, const char *log);
+
 /* Waits until the process has ended. Returns its exit code as a shell shows it. */
 int child_wait(pid_t pid);
 

@@ -47,3 +47,9 @@ const char *signals_name(int number)
     assert(number == SIGTERM || number == SIGINT || number == SIGHUP);
     return number == SIGTERM ? "TERM" : number == SIGINT ? "INT" : "HUP";
 }
+
+void signals_restore_for_command(void)
+{
+    signal(SIGPIPE, SIG_DFL);
+    signal(SIGXFSZ, SIG_DFL);
+}

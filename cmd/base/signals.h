@@ -22,4 +22,7 @@ signal_handler *signals_usual_handler(int number);
 /* The name of one of these three, without "SIG". */
 const char *signals_name(int number);
 
+/* main() ignores SIGPIPE and SIGXFSZ. Call this in a child that is to become a user's command. */
+void signals_restore_for_command(void);
+
 #endif

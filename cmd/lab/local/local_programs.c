@@ -39,16 +39,23 @@ static void add(struct words *words, const char *first, const char *second)
         words->items[words->count++] = room_string(second);
 }
 
-/* Starts a program, and clears words. Returns as child_start_program(). */
-static pid_t start(const char *program, struct words *words, int space, const char *log)
+/* It keeps errno. */
+static void clear(struct words *words)
 {
-    pid_t pid = child_start_program(program, (const char *const *)words->items, space, log);
     int error = errno;
 
     while (words->count > 0)
         free(words->items[--words->count]);
     free(words->items);
     errno = error;
+}
+
+/* Starts a program, and clears words. Returns as child_start_program(). */
+static pid_t start(const char *program, struct words *words, int space, const char *log)
+{
+    pid_t pid = child_start_program(program, (const char *const *)words->items, space, log);
+
+    clear(words);
     return pid;
 }
 
@@ -256,7 +263,9 @@ bool local_command(struct stage *stage, struct reading *reading)
 
         add_shell(local, reading->node, SHELL_BEGINS "exec sh -c \"$4\" >\"$3\"", &words);
         add(&words, out, reading->key);
-        pid = start("/bin/sh", &words, local->nodes[reading->node].space, errors);
+        pid = child_start_command((const char *const *)words.items,
+                                  local->nodes[reading->node].space, errors);
+        clear(&words);
         is_good = pid < 0 ? local_refuse(local, "cannot start a process: %s", strerror(errno))
                           : await_command(local, pid, &code);
     }

@@ -11,6 +11,7 @@
 #include "cmd/base/child.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
+#include "cmd/base/signals.h"
 
 enum {
     FIRST_FILE = 4, /* Among the arguments: sh -c SCRIPT sh FILE... */
@@ -128,8 +129,7 @@ static bool redirect(int descriptor, const char *path, int mode)
 
 static void be_tool(const struct merge *merge)
 {
-    signal(SIGPIPE, SIG_DFL);
-    signal(SIGXFSZ, SIG_DFL);
+    signals_restore_for_command();
     sigprocmask(SIG_SETMASK, &merge->before, NULL);
     if (setenv("GOSSIP_KEY", merge->tool->key, 1) == 0 &&
         (merge->tool->is_editor || (redirect(STDIN_FILENO, "/dev/null", O_RDONLY) &&
