@@ -94,10 +94,19 @@ static enum exit_code point(const struct results *results)
     char *made = room_print("%s/latest", results->directory);
     char *latest = room_print("%s/latest", results->base);
 
-    if (symlink(target, made) < 0 || rename(made, latest) < 0)
-        code = complain_of_system("cannot make", latest, "remove what is in its place");
-    if (code != EXIT_OK)
+    if (symlink(target, made) < 0 || rename(made, latest) < 0) {
+        int error = errno;
+
+        /* Some disks have no links. But an old `latest` would pass for this run. */
+        if (lstat(latest, &(struct stat){0}) < 0 && errno == ENOENT) {
+            remark("lab: there is no link %s (%s), so name %s to `gossip lab report`", latest,
+                   strerror(error), results->directory);
+        } else {
+            errno = error;
+            code = complain_of_system("cannot make", latest, "remove what is in its place");
+        }
         unlink(made);
+    }
     free(made);
     free(latest);
     return code;
