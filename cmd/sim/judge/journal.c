@@ -53,6 +53,7 @@ void journal_clear(struct journal *journal)
         event_set_clear(&node->kept);
         counts_clear(&node->seen);
         counts_clear(&node->kept_seen);
+        counts_clear(&node->kept_skipped);
         counts_clear(&node->clock);
         counts_clear(&node->counted);
         counts_clear(&node->skipped);
@@ -393,6 +394,7 @@ void journal_result(struct journal *journal, uint64_t time_ms, unsigned number, 
         return;
     line = room_print("a write was %s: %s", is_written ? "not confirmed" : "refused", reason);
     journal_notice(journal, time_ms, number, line);
+    journal->entries[journal->entry_count - 1].is_of_write = true;
     journal->entries[journal->entry_count - 1].is_refusal = !is_written;
     free(line);
     omissions_add(&journal->omissions, is_written ? OMISSION_UNCONFIRMED : OMISSION_REFUSED, 1, 0);
@@ -488,6 +490,7 @@ void journal_backed_up(struct journal *journal, unsigned number, enum statement_
 
     event_set_copy(&node->kept, &node->shown);
     counts_copy(&node->kept_seen, &node->seen);
+    counts_copy(&node->kept_skipped, &node->skipped);
     node->backup = kind;
 }
 
@@ -498,6 +501,7 @@ void journal_cloned(struct journal *journal, unsigned number, unsigned copy)
     event_set_copy(&journal->nodes[copy].shown, &node->shown);
     event_set_copy(&journal->nodes[copy].ever, &node->ever);
     counts_copy(&journal->nodes[copy].seen, &node->seen);
+    counts_copy(&journal->nodes[copy].skipped, &node->skipped);
     counts_copy(&add(journal, JOURNAL_CLONED, last_time(journal), 0, copy)->clock, &node->seen);
 }
 
@@ -509,8 +513,8 @@ void journal_restored(struct journal *journal, uint64_t time_ms, unsigned line, 
     event_set_copy(&node->shown, &node->kept);
     event_set_copy(&node->ever, &node->kept);
     counts_copy(&node->seen, &node->kept_seen);
+    counts_copy(&node->skipped, &node->kept_skipped);
     counts_clear(&node->clock);
-    counts_clear(&node->skipped);
     node->has_clock = false;
     journal->version++;
 }
