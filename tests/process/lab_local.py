@@ -7,6 +7,7 @@ usage: lab_local.py GOSSIP EXAMPLES [NAME]...    EXAMPLES is the directory of sc
 
 import json
 import os
+import subprocess
 
 import labs
 from labs import DAMAGED, NO, USAGE, LabTest
@@ -38,6 +39,26 @@ class LocalTest(LabTest):
         self.write('"%s" node "$@"\ntrue\n' % labs.GOSSIP, "wrapper")
         self.lab("run", self.write('nodes 2\nperiod 100ms\nprogram "sh wrapper"\n' + "kill n1\nstart n1\nstop n2\nstart n2\n" * 5
                                    + 'kill n2 for 1ms\nrun n1 "sleep 0.01"\nexpect converged n1 n2\n'), "--on", "local")
+
+    def test_renewals_and_floors_raise_no_alarm(self):
+        self.assert_renewals_and_floors_raise_no_alarm("local")
+
+    def test_signals_of_its_parent(self):
+        """It needs exit codes, and its commands end at a closed pipe. Other ignored signals stay so."""
+        self.write("mask=$(sed -n 's/^SigIgn:\\t//p' /proc/$$/status); echo $((0x$mask & 0x1011003))\n", "ignored")
+        before = "env", "--ignore-signal=CHLD,HUP,INT,PIPE"
+        self.lab("run", self.write('nodes 2\nrestart n2\nexpect output n1 "sh ignored" "3"\nrun n1 "test $(sh ignored) = 3"\n'),
+                 "--on", "local", before=before)
+        self.lab("up", "1", before=before)
+        try:
+            self.assertIn("it has ended with 3", self.lab('run n1 "exit 3"', code=NO)[1])
+        finally:
+            self.lab("down")
+        with subprocess.Popen([*before, labs.GOSSIP, "dev", "1"], stdout=subprocess.PIPE, text=True,
+                              env={**os.environ, "TMPDIR": self.temporary}) as dev:
+            is_up = any("Ctrl-C" in line for line in dev.stdout)
+            dev.terminate()
+        self.assertEqual((is_up, dev.returncode), (True, 0))
 
     def test_failed_command_by_hand(self):
         self.lab("up", "1")

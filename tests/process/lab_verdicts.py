@@ -8,6 +8,8 @@ usage: lab_verdicts.py GOSSIP EXAMPLES [NAME]...    EXAMPLES is the directory of
 import json
 import os
 import re
+import shutil
+import unittest
 
 import labs
 from labs import DAMAGED, NO
@@ -275,6 +277,49 @@ class VerdictTest(labs.LabTest):
             f"publish n2\nat +5s stop n2\n{verb} n2\nstart n2\n"
             for verb in ("gossip renew node", "gossip renew node", "gossip restore")) +
             "publish n2\nexpect events * 7 within 1m\nexpect converged within 1m\n")
+
+    def test_renewals_and_floors_raise_no_alarm(self):
+        self.assert_renewals_and_floors_raise_no_alarm("sim")
+
+    def test_a_full_disk_without_a_reserve_is_noted(self):
+        fills = 'put * "k" "v"\nwait 1s\ndisk n1 full\nexpect values * "k" "v"\n'
+        limit = "config n1 store-max = 1GiB\n"
+        for script, is_noted in ((fills, True), (limit + fills, False), (limit.replace("n1", "n2") + fills, True),
+                                 (fills.replace("full", "slow 1ms"), False),
+                                 (fills.replace("disk n1 full", "stop n1\ndisk n1 full\nstart n1\nwait 1s"), True)):
+            for options in ["--strict"], ["--seeds", "1..2"]:
+                with self.subTest(script=script, options=options):
+                    out, _ = self.lab("run", self.write("nodes 2\n" + script), *options)
+                    self.assertEqual("store-max has no reserve" in out, is_noted, out)
+
+    def test_a_long_timeline_loses_repeated_writes_first(self):
+        def timeline(*lines):
+            out, _ = self.lab("run", self.write("\n".join(["nodes 3", lines[0], "at 20s partition n1 | * for 10s",
+                                                           "at 35s restart n3", *lines[1:], "at 70s expect converged within 1m\n"])))
+            found = [line.strip() for line in out.split("What happened\n")[1].split("\n\n")[0].splitlines()]
+            for part in "s  partition n1", "end of partition", "restart n3":
+                self.assertTrue(any(part in line for line in found), out)
+            return ([line for line in found if line.startswith("...")],
+                    *(sum(part in line for line in found) for part in ("s  put", "s  kill")))
+
+        put, kill = 'at 1s every %s for 59s put n1 "k" "v"%s', "at 40s every %s for 20s kill n2 for 100ms"
+        writes = "...  %d more lines of repeated writes, from here on"
+        self.assertEqual(timeline(put % ("2s", "")), ([], 30, 0))
+        self.assertEqual(timeline(put % ("500ms", ""), kill % "2s"), ([writes % 118], 1, 11))
+        self.assertEqual(timeline(put % ("1s", " received-by 3"))[1:], (1, 0))
+        left_out, puts, kills = timeline(put % ("500ms", ""), kill % "250ms")
+        self.assertRegex("\n".join(left_out), re.escape(writes % 118) + r"\n\.\.\.  \d+ more lines of repeated faults")
+        self.assertEqual((puts, kills > 10), (1, True))
+
+    @unittest.skipUnless(shutil.which("strace"), "there is no strace")
+    def test_a_folder_without_links(self):
+        """The link `latest` may be missing, but an old one would pass for the new run."""
+        no_links = ("env", "ASAN_OPTIONS=detect_leaks=0", "strace", "-o", os.devnull, "-e", "inject=/^symlink:error=EPERM")
+        script = self.write("nodes 1\n")
+        self.assertIn("name gossip-lab/x-1 to `gossip lab report`", self.lab("run", script, before=no_links)[1])
+        self.lab("report", "gossip-lab/x-1")
+        self.lab("run", script)
+        self.assertIn("remove what is in its place", self.lab("run", script, before=no_links, code=74)[1])
 
     def test_copy_without_its_key_is_seen(self):
         self.lab("run", self.write(

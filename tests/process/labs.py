@@ -186,6 +186,33 @@ class LabTest(unittest.TestCase):
         self.lab("run", script, "--on", place, "--out", place)
         self.assertEqual(self.last_clocks("sim"), self.last_clocks(place))
 
+    def assert_renewals_and_floors_raise_no_alarm(self, place):
+        for count in 2, 3:
+            self.verdict("nodes 3\nperiod 100ms\npublish n2\nexpect converged within 1m\nkill n2\n"
+                         + count * "gossip renew node n2\n"
+                         + 'start n2\nput n2 "k" "v"\nexpect converged within 1m\nexpect no-loss\n', place)
+        script = """nodes a b down b
+            period 100ms
+            config * alone-after = 100ms
+            {}put a "k" "old"
+            put a "k" "new"
+            prune a
+            {}
+            expect values b "k" "new" within 1m
+            expect no-loss within 1m
+            stop b
+            {}
+            start b
+            wait 1s
+            expect no-loss
+            """
+        for verb in "", "gossip ":
+            self.verdict(script.format("", "start b", f"{verb}backup b\n{verb}restore b\npartition a | b"), place)
+        # This backup is from before the floor, so the node is really behind.
+        behind = self.verdict(script.format("partition a | b\nstart b\nstop b\nbackup b\nheal\n", "start b",
+                                            "restore b\npartition a | b"), place, code=NO)
+        self.assertEqual([check["line"] for check in behind["checks"] if not check["passed"]], [20])
+
     def assert_program(self, place):
         """The ledger runs in place of the nodes, and commands fill and read its own file."""
         ledger = os.path.join(os.path.dirname(GOSSIP), "../examples/ledger")
