@@ -84,7 +84,7 @@ class Clock(Mapping[str, int]):
         return len(self._counters)
 
     def __str__(self) -> str:
-        return "{" + " ".join(f"{name}:{self[name]}" for name in self if self[name]) + "}"
+        return "{" + " ".join(name + f":{self[name]}" for name in self if self[name]) + "}"
 
     def __repr__(self) -> str:
         return f"Clock({dict(self)})"

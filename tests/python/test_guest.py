@@ -2,6 +2,7 @@
 
 import ctypes
 import ctypes.util
+import enum
 import os
 import random
 import subprocess
@@ -55,6 +56,10 @@ def test_another_allocator(tmp_path):
 def test_a_subinterpreter(tmp_path):
     pytest.importorskip("_testcapi")
     run(tmp_path, IN_SUBINTERPRETER, USE)
+
+
+def test_a_name_is_printed_by_its_value():
+    assert str(Clock({enum.Enum("Shop", {"NORTH": "n1"}, type=str).NORTH: 1})) == "{n1:1}"
 
 
 def read_in_c(text):
