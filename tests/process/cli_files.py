@@ -129,7 +129,7 @@ class CommandTest(CommandFixture):
         name = "printing-%015x.db.for-a-pipe"
         abandoned = [name % 1, name % 2 + ".copying", name % 2 + ".copying-wal", name % 2 + ".copying.lock"]
         being_written = [name % 3 + ".copying", name % 3 + ".copying.lock"]
-        of_users = ["printing-2027.db", "printing-2027.db.for-a-pipe", "printing-"]
+        of_users = ["printing-2027.db", "printing-2027.db.for-a-pipe", "printing-", name % 1 + ".gz"]
 
         def left():
             return sorted(file for file in os.listdir(directory) if file.startswith("printing"))

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,7 +43,12 @@ static bool is_in_use(int place, uint64_t number)
     return is_written;
 }
 
-/* An unfinished copy is several files, whose names begin with its own. */
+/* An unfinished copy is several files, whose names add to its own. */
+static bool is_ending_of_copy(const char *ending)
+{
+    return !*ending || fnmatch(".copying*", ending, 0) == 0 || fnmatch(".packing*", ending, 0) == 0;
+}
+
 static void remove_if_abandoned(int place, const char *directory, const char *file)
 {
     char name[NAME_SIZE];
@@ -52,7 +58,8 @@ static void remove_if_abandoned(int place, const char *directory, const char *fi
         return;
     number = strtoull(file + strlen(PREFIX), NULL, 16);
     snprintf(name, sizeof(name), NAME, number);
-    if (strncmp(file, name, strlen(name)) != 0 || is_in_use(place, number))
+    if (strncmp(file, name, strlen(name)) != 0 || !is_ending_of_copy(file + strlen(name)) ||
+        is_in_use(place, number))
         return;
     if (unlinkat(place, file, 0) < 0 && errno != ENOENT)
         complain("backup: cannot remove %s/%s, which an interrupted backup has left: %s; remove it",
