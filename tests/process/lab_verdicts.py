@@ -319,7 +319,7 @@ class VerdictTest(labs.LabTest):
         self.assertIn("name gossip-lab/x-1 to `gossip lab report`", self.lab("run", script, before=no_links)[1])
         self.lab("report", "gossip-lab/x-1")
         self.lab("run", script)
-        self.assertIn("remove what is in its place", self.lab("run", script, before=no_links, code=74)[1])
+        self.assertIn("remove what is in its place", self.lab("run", script, before=no_links, code=77)[1])
 
     def test_copy_without_its_key_is_seen(self):
         self.lab("run", self.write(
