@@ -156,6 +156,47 @@ STORY(crowded_replica_follows_its_peer, .stores = ON_SQLITE, .seeds = 1)
     }
 }
 
+/* The first slices only enlarge the store, which is far above what the files leave of its limit. */
+STORY(replica_follows_if_its_oldest_events_are_values, .stores = ON_SQLITE, .seeds = 1,
+      .is_dear = true)
+{
+    for (unsigned percent = 80; percent <= 90; percent += 10) {
+        struct world *world = begin(story, 2, CROWDED_LIMIT);
+
+        for (unsigned i = 0; i < 400; i++) {
+            char key[16];
+
+            snprintf(key, sizeof(key), "k%u", i);
+            assert_int_equal(world_tell_with(world, 0,
+                                             &(struct gossip_publication){
+                                                 .size = sizeof(struct gossip_publication),
+                                                 .key = key,
+                                                 .data = filler,
+                                                 .data_size = 100}),
+                             GOSSIP_OK);
+        }
+        write_events(world, 5 * MIB);
+        story_meet(world);
+        world_set_other_files(world, REPLICA, (uint64_t)CROWDED_LIMIT / 100 * percent);
+        world_run(world, 2 * STORY_MINUTE_MS);
+        assert_int_equal(room_of(world, REPLICA).pruned, 0);
+        assert_int_equal(try_write(world, 0, "k0", 0), GOSSIP_OK);
+        assert_true(world_run_until(world, world_agrees, STORY_MINUTE_MS));
+        end_crowded(story);
+    }
+}
+
+STORY(crowded_replica_says_when_new_values_have_filled_it, .stores = ON_SQLITE, .seeds = 1)
+{
+    struct world *world = begin_crowded(story, 3, 90);
+
+    write_values(world, 100);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    assert_false(world_agrees(world));
+    expect_status(world, REPLICA, "pruning would not help");
+    end_crowded(story);
+}
+
 STORY(own_deletes_cost_a_crowded_node_no_history, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin_crowded(story, 3, 90);

@@ -25,7 +25,7 @@
  *            write waits while pruning makes progress. Else it fails. Deletes go on.
  *   crowded  It is full, and other files leave so little of the limit that even an empty store
  *            would stay so. Pruning cannot bring writes back, so the node prunes only to take
- *            the events of its peers (enum crowding).
+ *            the events of its peers (prunes_to_follow).
  *   over     The store has not been below its level since the start, and it is blocked or far too
  *            large. Usually its limit is new or lower, and leaves no room for what pruning adds.
  *            The start may then exceed the limit, and so may one of two ways down: slices if the
@@ -48,9 +48,8 @@ enum blockage {
 
 enum crowding {
     UNCROWDED,
-    CROWDED,         /* The node keeps its history while it lacks nothing, or has room for it. */
-    CROWDED_PRUNING, /* The limit has refused events of a peer, and the node still lacks some. */
-    CROWDED_OUT,     /* Not even the values would fit, so the node keeps its history. */
+    CROWDED,     /* Pruning could make room for the events of peers. */
+    CROWDED_OUT, /* Not even the values would fit. */
 };
 
 /* All zero at first, and for a store without a limit. */
@@ -58,6 +57,9 @@ struct quota {
     bool is_tight;
     bool is_near;
     enum crowding crowding;
+    /* Other files have made the limit refuse events of a peer, and the node still lacks some. Its
+     * slices may then exceed the limit, because the oldest events may be values. */
+    bool prunes_to_follow;
     struct live_size live_size;
     uint64_t wanted;    /* Extra room to keep free, because a large save did not fit. */
     uint64_t wanted_ms; /* When to forget wanted. */
