@@ -281,12 +281,21 @@ class VerdictTest(labs.LabTest):
     def test_renewals_and_floors_raise_no_alarm(self):
         self.assert_renewals_and_floors_raise_no_alarm("sim")
 
+    def test_a_renewal_that_a_bad_disk_refuses_raises_no_alarm(self):
+        for fault in "full", "fail":
+            self.play(f"nodes 3\npublish n2\nwait 2s\nstop n2\ndisk n2 {fault} for 1500ms\nevery 1s for 2s gossip renew node n2\n"
+                      "wait 10s\nstart n2\npublish n2\nexpect converged within 2m\n")
+
+    def test_a_floor_is_seen_before_the_next_sample(self):
+        self.play('nodes a b down b\nperiod 100ms\nconfig * alone-after = 100ms\nput a "k" "old"\nput a "k" "new"\nprune a\n'
+                  "start b\nwait 700ms\nexpect no-loss\nstop b\nbackup b\nrestore b\npartition a | b\nstart b\nexpect no-loss\n")
+
     def test_a_full_disk_without_a_reserve_is_noted(self):
         fills = 'put * "k" "v"\nwait 1s\ndisk n1 full\nexpect values * "k" "v"\n'
         limit = "config n1 store-max = 1GiB\n"
         for script, is_noted in ((fills, True), (limit + fills, False), (limit.replace("n1", "n2") + fills, True),
                                  (fills.replace("full", "slow 1ms"), False),
-                                 (fills.replace("disk n1 full", "stop n1\ndisk n1 full\nstart n1\nwait 1s"), True)):
+                                 (fills.replace("disk n1 full", "stop n1\ndisk n1 full\nstart n1"), True)):
             for options in ["--strict"], ["--seeds", "1..2"]:
                 with self.subTest(script=script, options=options):
                     out, _ = self.lab("run", self.write("nodes 2\n" + script), *options)
@@ -307,6 +316,8 @@ class VerdictTest(labs.LabTest):
         self.assertEqual(timeline(put % ("2s", "")), ([], 30, 0))
         self.assertEqual(timeline(put % ("500ms", ""), kill % "2s"), ([writes % 118], 1, 11))
         self.assertEqual(timeline(put % ("1s", " received-by 3"))[1:], (1, 0))
+        self.assertEqual(timeline(put % ("500ms", "") + "\nevery 500ms for 59s prune n1", kill % "2s")[1:], (1, 11))
+        self.assertEqual(timeline(put % ("1s", "") + "\nevery 1s for 15s kill n1 for 500ms")[1], 1)
         left_out, puts, kills = timeline(put % ("500ms", ""), kill % "250ms")
         self.assertRegex("\n".join(left_out), re.escape(writes % 118) + r"\n\.\.\.  \d+ more lines of repeated faults")
         self.assertEqual((puts, kills > 10), (1, True))

@@ -203,7 +203,6 @@ class LabTest(unittest.TestCase):
             stop b
             {}
             start b
-            wait 1s
             expect no-loss
             """
         for verb in "", "gossip ":
@@ -211,7 +210,7 @@ class LabTest(unittest.TestCase):
         # This backup is from before the floor, so the node is really behind.
         behind = self.verdict(script.format("partition a | b\nstart b\nstop b\nbackup b\nheal\n", "start b",
                                             "restore b\npartition a | b"), place, code=NO)
-        self.assertEqual([check["line"] for check in behind["checks"] if not check["passed"]], [20])
+        self.assertEqual([check["line"] for check in behind["checks"] if not check["passed"]], [19])
 
     def assert_program(self, place):
         """The ledger runs in place of the nodes, and commands fill and read its own file."""

@@ -394,7 +394,6 @@ void journal_result(struct journal *journal, uint64_t time_ms, unsigned number, 
         return;
     line = room_print("a write was %s: %s", is_written ? "not confirmed" : "refused", reason);
     journal_notice(journal, time_ms, number, line);
-    journal->entries[journal->entry_count - 1].is_of_write = true;
     journal->entries[journal->entry_count - 1].is_refusal = !is_written;
     free(line);
     omissions_add(&journal->omissions, is_written ? OMISSION_UNCONFIRMED : OMISSION_REFUSED, 1, 0);

@@ -87,9 +87,10 @@ static bool print(const struct omissions *omissions, bool may_point, struct text
         text_print(ret_text, "note: checks left out %s%s(not running, or no member)\n",
                    omissions->nodes, omissions->has_more_nodes ? "and more " : "");
     if (omissions->lacks_reserve)
-        text_add(ret_text,
-                 "note: a simulated node without store-max has no reserve for deletes and pruning "
-                 "on a full disk; for that of a real node, add `config * store-max = 1GiB`\n");
+        text_add(
+            ret_text,
+            "note: a simulated node without store-max has no reserve for deletes and pruning "
+            "on a full disk; to give it one like a real node, add `config * store-max = 1GiB`\n");
     for (enum omission i = 0; i < OMISSIONS; i++) {
         if (omissions->counts[i] == 0)
             continue;

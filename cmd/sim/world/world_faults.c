@@ -85,7 +85,7 @@ bool world_lacks_reserve(const struct world *world, unsigned number)
 {
     const struct world_node *node = &world->nodes[number];
 
-    return node->is_short_of_room && node->gossip != NULL && !node->gossip->room.is_held;
+    return node->is_short_of_room && node->store_max == 0 && !world->options.has_reserve;
 }
 
 void world_slow_disk(struct world *world, unsigned number, uint32_t sync_ms)
