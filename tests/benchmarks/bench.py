@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -77,6 +78,19 @@ class Bench(unittest.TestCase):
         systems = {figure["system"] for figure in figures["figures"]}
         self.assertLessEqual({"gossip", "SQLite alone"}, systems)
         self.assert_nothing_is_left()
+
+    def test_an_old_peer_is_named(self) -> None:
+        """In a copy of the module, beside which nothing is fetched."""
+        copy = Path(self.place.name, "tests/benchmarks")
+        copy.mkdir(parents=True)
+        peers = runpy.run_path(shutil.copy(ROOT / "tests/benchmarks/peers.py", copy))
+        for name, said in ("etcd", "etcd Version: 3.4.23"), ("nats-server", "nats-server: v2.100.1"), ("serf", "0.10.1"):
+            (self.files / name).write_text(f"#!/bin/sh\necho {said}\n", encoding="ascii")
+            (self.files / name).chmod(0o755)
+        with unittest.mock.patch.dict(os.environ, PATH=str(self.files)):
+            self.assertEqual(peers["versions"](), ["etcd 3.4.23", "nats-server 2.100.1", "serf 0.10.1"])
+            self.assertEqual([warning.partition(",")[0] for warning in peers["warnings"]()],
+                             ["etcd 3.4.23 is older than 3.5.16"])
 
     def test_cluster(self) -> None:
         """Of the systems that are installed; the node always is."""

@@ -13,8 +13,8 @@ from pathlib import Path
 from measures import GOSSIP
 from report import number
 
-PANEL_WIDTH, PANEL_HEIGHT, PANELS_ABREAST = 300, 122, 3
-NAME_WIDTH, BAR_WIDTH, BAR_STEP = 56, 170, 19
+PANEL_WIDTH, PANEL_HEIGHT, PANELS_ABREAST = 300, 141, 3
+NAME_WIDTH, BAR_WIDTH, BAR_STEP = 84, 150, 19
 
 
 def panel(figures: list[dict]) -> list[str]:

@@ -105,8 +105,9 @@ class Cluster(contextlib.ExitStack):
         return self.load("get", MANY, 0, keys, time_ms)["per_second"]
 
     def memory_mib(self) -> float:
+        """Without mapped files: etcd maps its database, where the others leave theirs to the page cache."""
         status = Path(f"/proc/{self.processes[self.leader].pid}/status").read_text(encoding="utf-8")
-        return int(re.findall(r"VmRSS:\s*(\d+)", status)[0]) / 1024
+        return int(re.findall(r"RssAnon:\s*(\d+)", status)[0]) / 1024
 
     def command_ms(self, tries: int) -> float | None:
         """From the start of a process that gets a value to its end."""
@@ -199,6 +200,7 @@ class Etcd(Cluster):
             client = f"http://{LOOPBACK}:{self.ports[node]}"
             self.spawn("etcd", "--name", f"n{node}", "--data-dir", f"n{node}",
                        "--logger", "zap", "--log-level", "error", *self.server_options,
+                       "--snapshot-count", 10000,  # Its manual advises that for less memory, and 3.6 does it.
                        "--listen-peer-urls", peers[node],
                        "--initial-advertise-peer-urls", peers[node],
                        "--listen-client-urls", client, "--advertise-client-urls", client,
@@ -212,6 +214,7 @@ class Etcd(Cluster):
 class Nats(Cluster):
     protocol = "nats"
     has_copied_put = False
+    settings = ""
 
     def has_bucket(self) -> bool:
         """Makes the stream that `nats kv add b --replicas 3` makes."""
@@ -228,12 +231,21 @@ class Nats(Cluster):
 
     def start(self) -> None:
         routes = [f"nats://{LOOPBACK}:{free_port()}" for _ in self.nodes]
+        (self.directory / "nats.conf").write_text(f"jetstream {{ {self.settings} }}\n", encoding="ascii")
         for node in self.nodes:
-            self.spawn("nats-server", "--name", f"n{node}", "--addr", LOOPBACK,
+            self.spawn("nats-server", "--config", "nats.conf", "--name", f"n{node}", "--addr", LOOPBACK,
                        "--port", self.ports[node], "--jetstream", "--store_dir", f"n{node}",
                        "--cluster_name", "c", "--cluster", routes[node], "--routes", ",".join(routes))
         until("the bucket", self.has_bucket)
         self.settle()
+
+
+class SyncedNats(Nats):
+    """It answers a put when two nodes have synced it, as etcd does. That needs NATS 2.10."""
+
+    has_plain_put = False
+    has_copied_put = True
+    settings = "sync_interval: always"
 
 
 class Redis(Cluster):

@@ -1,5 +1,6 @@
 """Many real nodes of gossip or Serf on one machine, measured in the same way."""
 
+import random
 import re
 import signal
 import socket
@@ -79,6 +80,7 @@ class Crowd(Cluster):
         before = traffic()[1]
         time.sleep(idle_seconds)
         idle = (traffic()[1] - before) / idle_seconds / len(self.nodes)
+        time.sleep(idle_seconds * random.random())  # At any point between two probes.
         figures: list[float | None] = [
             formed, event, self.notice_seconds(self.nodes[-1], signal.SIGKILL, self.lost), idle,
             self.memory_mib(), self.notice_seconds(self.nodes[-2], signal.SIGINT, self.stopped)]

@@ -76,7 +76,7 @@ def large_store(nodes: Cluster, keys: int) -> Named:
 
 
 def deleting(nodes: Cluster, keys: int) -> Named:
-    """The times are those of commands, until the other nodes have all."""
+    """The command ends when two nodes have synced all deletes."""
     keys //= 5
     if isinstance(nodes, Etcd):
         nodes.load("fill", 1, 0, keys, 0)
@@ -89,11 +89,12 @@ def deleting(nodes: Cluster, keys: int) -> Named:
                             for number in range(keys)), encoding="ascii")
     command = nodes.verb(0, "load", "--no-header", rows)
     loading = cost(nodes, lambda: (run(*command), nodes.settle()))[0]
-    command = nodes.verb(0, "delete", "--prefix", "k/")
-    seconds, written = cost(nodes, lambda: (run(*command), nodes.settle()))
+    command = nodes.verb(0, "delete", "--received-by", 1, "--prefix", "k/")
+    seconds, written = cost(nodes, lambda: run(*command))
+    spreading = cost(nodes, nodes.settle)[0]
     if run(*nodes.verb(0, "keys", "k/")):
         raise Failure("keys are left")
-    return {"delete": seconds, "delete written": written, "delete to load": seconds / loading}
+    return {"delete": seconds, "delete written": written, "delete to load": (seconds + spreading) / loading}
 
 
 def pruning(nodes: Cluster, keys: int) -> Named:

@@ -296,7 +296,8 @@ class Context:
 def need(program: str, package: str) -> None:
     """Refuses to go on without a program."""
     if shutil.which(program) is None:
-        raise CannotRun(f"it is not installed: apt-get install {package}")
+        is_peer = package not in ("strace", "nftables")
+        raise CannotRun("it is not here: " + ("run scripts/peers" if is_peer else f"apt-get install {package}"))
 
 
 def of_cluster(kind: type[cluster.Cluster], **packages: str) -> Callable[[Context], Figures]:
@@ -579,6 +580,8 @@ class Measure:
 
 
 LIMIT = "SQLite alone"
+SYNCED_NATS = "synced NATS"
+UNPROMISED = "signatures; a promise that the replica has synced"
 UNSYNCED = "signatures; a sync before the answer"
 
 MEASURES = [
@@ -586,13 +589,15 @@ MEASURES = [
     Measure("cluster", "etcd", of_cluster(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
             "signatures"),
     Measure("cluster", "NATS", of_cluster(cluster.Nats, nats_server="nats-server"), UNSYNCED),
+    Measure("cluster", SYNCED_NATS, of_cluster(cluster.SyncedNats, nats_server="nats-server"), "signatures"),
     Measure("cluster", "Redis",
-            of_cluster(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"),
-            "signatures; a promise that the replica has synced"),
+            of_cluster(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"), UNPROMISED),
     Measure("steady", GOSSIP, of_steady(steady.Keeping), "one order of all writes"),
     Measure("steady", "gossip, --store-max 64MiB", of_steady(steady.Limited), "one order of all writes"),
     Measure("steady", "etcd", of_steady(steady.Compacting, etcd="etcd-server", etcdctl="etcd-client"), "signatures"),
     Measure("steady", "NATS", of_steady(cluster.Nats, nats_server="nats-server"), UNSYNCED),
+    Measure("steady", SYNCED_NATS, of_steady(cluster.SyncedNats, nats_server="nats-server"), "signatures"),
+    Measure("steady", "Redis", of_steady(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"), UNPROMISED),
     *(Measure("fleet", f"gossip, {count} nodes", of_fleet(count)) for count in (50, 100, 200)),
     Measure("everyday", GOSSIP, of_everyday(cluster.Gossip), "one order of all writes"),
     Measure("everyday", "etcd", of_everyday(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),

@@ -1,5 +1,6 @@
 """Cuts three real nodes of gossip, etcd or Serf apart, and measures how soon they are together again."""
 
+import random
 import time
 
 from cluster import Cluster, Etcd, Gossip, run
@@ -40,7 +41,7 @@ class Parted(Cluster):
             + "".join(f"add rule inet cut in th {end} {{ {ports} }} drop; " for end in ("sport", "dport")))
         try:
             self.write_apart()
-            time.sleep(apart_seconds)
+            time.sleep(apart_seconds * random.uniform(0.95, 1.05))  # At any point between two retries.
         finally:
             run("nft", "delete table inet cut")
         return self.wait_together()

@@ -4,13 +4,12 @@ import datetime
 import math
 import os
 import platform
-import re
-import shutil
 import statistics
 import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
+import peers
 from measures import GOSSIP, LIMIT, OTHER_BUILD, PARTS, Figures, Measure
 
 SHARE = f"{GOSSIP}, of {LIMIT}"
@@ -40,11 +39,12 @@ def number(value: float) -> str:
 
 
 def cell(values: list[float]) -> str:
-    """The median of a figure."""
+    """The median of a figure, and its range if there are several."""
     if not values:
         return ""
-    median = statistics.median(values)
-    return "lost" if math.isinf(median) else number(median)
+    median, low, high = ("lost" if math.isinf(value) else number(value)
+                         for value in (statistics.median(values), min(values), max(values)))
+    return median if low == high else f"{median} ({low}–{high})"
 
 
 def percent(values: list[float]) -> str:
@@ -122,15 +122,6 @@ def machine(directory: Path) -> dict[str, object]:
             "kernel": platform.release(), "file_system": file_system}
 
 
-def versions() -> list[str]:
-    """Of the other systems that are on the PATH."""
-    found = []
-    for name in filter(shutil.which, ["etcd", "nats-server", "redis-server", "serf"]):
-        said = subprocess.run([name, "--version"], capture_output=True, text=True, check=False)
-        found += [f"{name} {version}" for version in re.findall(r"\d+\.[\d.]+", said.stdout)[:1]]
-    return found
-
-
 @dataclass
 class Report:
     """All there is to tell."""
@@ -140,7 +131,7 @@ class Report:
     rounds: int
     is_quick: bool
     rows: list[Row]
-    versions: list[str] = field(default_factory=versions)
+    versions: list[str] = field(default_factory=peers.versions)
     load: list[float] = field(default_factory=lambda: [present_load()])
     began: str = field(default_factory=lambda: datetime.datetime.now(datetime.timezone.utc)
                        .isoformat(timespec="seconds"))
@@ -159,7 +150,8 @@ class Report:
         load = f"{min(self.load)} to {max(self.load)}"
         lines = [f"{runs}, {self.began[:10]}, commit {self.commit}: {about['processor']}, "
                  f"{about['cores']} cores, {about['memory_gib']} GiB, Linux {about['kernel']}, "
-                 f"{about['file_system']}; {', '.join(['load ' + load, *self.versions])}."]
+                 f"{about['file_system']}; {', '.join(['load ' + load, *self.versions])}.",
+                 *(f"Warning: {warning}." for warning in peers.warnings())]
         for part, rows in self.parts().items():
             title = PARTS[part].title
             lines += ["", f"### {title}", ""] if is_markdown else ["", title]

@@ -87,6 +87,7 @@ def cluster(directory: Path, count: int) -> Iterator[list[Agent]]:
             controls.append(control)
         for control in controls:
             wait_for_members(control, count)
+        time.sleep(SETTLING_SECONDS)  # Until the joins are told, they would delay the events.
         yield agents
 
 
@@ -150,7 +151,6 @@ def spread(directory: Path, nodes: int, rate: int, events: int, patience: float)
 def idle(directory: Path, nodes: int, seconds: int) -> float:
     """Bytes a second that an agent sends while nothing happens."""
     with cluster(directory, nodes):
-        time.sleep(SETTLING_SECONDS)
         _, before = traffic()
         time.sleep(seconds)
         return (traffic()[1] - before) / seconds / nodes
