@@ -34,17 +34,20 @@ struct outcome {
 __attribute__((format(printf, 2, 3))) static struct outcome type(const struct command *command,
                                                                  const char *format, ...)
 {
+    static char kept[1 << 21]; /* Verbs point to their words for as long as the process lives. */
+    static size_t kept_size;
     struct outcome outcome = {0};
-    char copy[sizeof(outcome.typed)];
     char *words[WORDS_MAX + 1] = {0};
-    char *rest = copy;
+    char *rest = kept + kept_size;
     struct command_line line = {.command = command, .words = words};
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(outcome.typed, sizeof(outcome.typed), format, arguments);
     va_end(arguments);
-    memcpy(copy, outcome.typed, sizeof(copy));
+    kept_size += strlen(outcome.typed) + 1;
+    assert_true(kept_size <= sizeof(kept));
+    memcpy(rest, outcome.typed, strlen(outcome.typed) + 1);
     for (size_t i = 0; rest != NULL && i < WORDS_MAX; i++)
         words[i] = strsep(&rest, " ");
     complain_into(outcome.said, sizeof(outcome.said));
