@@ -92,6 +92,12 @@ class Bench(unittest.TestCase):
             self.assertEqual([warning.partition(",")[0] for warning in peers["warnings"]()],
                              ["etcd 3.4.23 is older than 3.5.16"])
 
+    def test_a_choice_of_nothing_is_refused(self) -> None:
+        with self.start("heal", "--systems", "NATS") as process:
+            _, errors = process.communicate()
+        self.assertEqual(process.returncode, 2, errors)
+        self.assertIn("none of these systems", errors)
+
     def test_cluster(self) -> None:
         """Of the systems that are installed; the node always is."""
         out = Path(self.place.name, "figures.json")

@@ -13,7 +13,7 @@ from pathlib import Path
 from measures import GOSSIP
 from report import number
 
-PANEL_WIDTH, PANEL_HEIGHT, PANELS_ABREAST = 300, 141, 3
+PANEL_WIDTH, PANEL_HEIGHT, PANELS_ABREAST = 300, 160, 3
 NAME_WIDTH, BAR_WIDTH, BAR_STEP = 84, 150, 19
 
 

@@ -13,7 +13,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 import jetstream
-from place import LOOPBACK, PATIENCE_SECONDS, Failure, connect, end_with_parent, free_port, running
+import peers
+from place import LOOPBACK, PATIENCE_SECONDS, CannotRun, Failure, connect, end_with_parent, free_port, running
 
 MANY = 128
 CLIENTS = 1, 16, MANY
@@ -45,6 +46,11 @@ def until(what: str, is_so: Callable[[], object]) -> None:
             reason = f": {failure}"
         time.sleep(0.05)
     raise Failure(f"waited in vain for {what}{reason}")
+
+
+def need_current(program: str) -> None:
+    if peers.is_old(program):
+        raise CannotRun(f"this {program} may be too old to promise a sync at two nodes: run scripts/peers")
 
 
 class Cluster(contextlib.ExitStack):
@@ -105,7 +111,7 @@ class Cluster(contextlib.ExitStack):
         return self.load("get", MANY, 0, keys, time_ms)["per_second"]
 
     def memory_mib(self) -> float:
-        """Without mapped files: etcd maps its database, where the others leave theirs to the page cache."""
+        """Without any mapped file or code. etcd maps its database, where gossip leaves its own to the page cache."""
         status = Path(f"/proc/{self.processes[self.leader].pid}/status").read_text(encoding="utf-8")
         return int(re.findall(r"RssAnon:\s*(\d+)", status)[0]) / 1024
 
@@ -132,13 +138,13 @@ class Cluster(contextlib.ExitStack):
         rate = self.load("put", MANY, 0, keys, 0)["per_second"]
         figures["put" if self.has_plain_put else f"copied {MANY}"] = rate
         figures["memory"] = self.memory_mib()
-        figures["get"] = self.gets(keys, time_ms)
+        figures["get"] = self.gets(keys, 5 * time_ms)
         figures["command"] = self.command_ms(time_ms // 40)
         figures["watch"] = self.load("watch", 1, 0, time_ms // WATCH_PAUSE_MS, WATCH_PAUSE_MS,
                                      self.address((self.leader + 1) % len(self.nodes)))["p50_ms"]
         for clients in CLIENTS:
             if self.has_copied_put and f"copied {clients}" not in figures:
-                done = self.load("copied", clients, keys, 10**9, time_ms)
+                done = self.load("copied", clients, keys, 10**9, time_ms * (5 if clients == 1 else 1))
                 figures[f"copied {clients}"] = done["per_second"]
                 keys += int(done["count"])
         return figures
@@ -195,16 +201,16 @@ class Etcd(Cluster):
 
     def start(self) -> None:
         self.raft_ports = [free_port() for _ in self.nodes]
-        peers = [f"http://{LOOPBACK}:{port}" for port in self.raft_ports]
+        urls = [f"http://{LOOPBACK}:{port}" for port in self.raft_ports]
         for node in self.nodes:
             client = f"http://{LOOPBACK}:{self.ports[node]}"
             self.spawn("etcd", "--name", f"n{node}", "--data-dir", f"n{node}",
                        "--logger", "zap", "--log-level", "error", *self.server_options,
                        "--snapshot-count", 10000,  # Its manual advises that for less memory, and 3.6 does it.
-                       "--listen-peer-urls", peers[node],
-                       "--initial-advertise-peer-urls", peers[node],
+                       "--listen-peer-urls", urls[node],
+                       "--initial-advertise-peer-urls", urls[node],
                        "--listen-client-urls", client, "--advertise-client-urls", client,
-                       "--initial-cluster", ",".join(f"n{i}={peers[i]}" for i in self.nodes))
+                       "--initial-cluster", ",".join(f"n{i}={urls[i]}" for i in self.nodes))
         until("a leader", self.find_leader)
 
     def get_command(self, key: str) -> list[str]:
@@ -241,11 +247,15 @@ class Nats(Cluster):
 
 
 class SyncedNats(Nats):
-    """It answers a put when two nodes have synced it, as etcd does. That needs NATS 2.10."""
+    """It answers a put when two nodes have synced it, as etcd does."""
 
     has_plain_put = False
     has_copied_put = True
     settings = "sync_interval: always"
+
+    def start(self) -> None:
+        need_current("nats-server")
+        super().start()
 
 
 class Redis(Cluster):
@@ -268,3 +278,13 @@ class Redis(Cluster):
 
     def get_command(self, key: str) -> list[str]:
         return self.control("get", key)
+
+
+class SyncedRedis(Redis):
+    """With WAITAOF. A replica tells of its sync when it is next asked, or after a second, so a lone client waits long."""
+
+    protocol = "synced-redis"
+
+    def start(self) -> None:
+        need_current("redis-server")
+        super().start()

@@ -80,7 +80,9 @@ class Crowd(Cluster):
         before = traffic()[1]
         time.sleep(idle_seconds)
         idle = (traffic()[1] - before) / idle_seconds / len(self.nodes)
-        time.sleep(idle_seconds * random.random())  # At any point between two probes.
+        time.sleep(4 * idle_seconds / 3 * random.random())  # At any point between two probes.
+        if any(self.logged(node, self.lost) for node in self.nodes):
+            raise Failure("nodes that run take each other for dead, so the machine is too busy")
         figures: list[float | None] = [
             formed, event, self.notice_seconds(self.nodes[-1], signal.SIGKILL, self.lost), idle,
             self.memory_mib(), self.notice_seconds(self.nodes[-2], signal.SIGINT, self.stopped)]
@@ -136,6 +138,7 @@ class SerfCrowd(Crowd):
     met = r"EventMemberJoin: n(\d+)"
     lost = r"EventMemberFailed: n(\d+)"
     stopped = r"EventMemberLeave: n(\d+)"
+    profile = "lan"
     writer: serf.Agent
 
     def start(self) -> None:
@@ -143,7 +146,7 @@ class SerfCrowd(Crowd):
         self.ports = [20000 + node for node in self.nodes]
         for node in self.nodes:
             self.spawn("serf", "agent", f"-node=n{node}", f"-bind={LOOPBACK}:{21000 + node}",
-                       f"-rpc-addr={LOOPBACK}:{self.ports[node]}",
+                       f"-rpc-addr={LOOPBACK}:{self.ports[node]}", f"-profile={self.profile}",
                        *([f"-retry-join={LOOPBACK}:21000"] if node > 0 else []))
             if node == 0:
                 self.writer = self.agent(0)

@@ -19,10 +19,10 @@ struct link {
     size_t at;
     struct text answer;
     bool is_refused;
-    bool is_chunked;   /* HTTP/1.1: in the middle of such a body. */
-    bool awaits_two;   /* Redis: the answer to WAIT follows that to SET. */
-    uint32_t stream;   /* HTTP/2: the last one. */
-    size_t unreturned; /* HTTP/2: bytes of the window. */
+    bool is_chunked;     /* HTTP/1.1: in the middle of such a body. */
+    unsigned more_lines; /* Redis: of the answer to WAIT or WAITAOF, which follows that to SET. */
+    uint32_t stream;     /* HTTP/2: the last one. */
+    size_t unreturned;   /* HTTP/2: bytes of the window. */
 };
 
 struct pair {

@@ -342,7 +342,18 @@ static void redis_put(struct link *link, const struct pair *pairs, size_t count,
     text_add(&link->out, "\r\n$200\r\n");
     add_value(link, pairs);
     text_add(&link->out, is_copied ? "\r\n*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$1\r\n0\r\n" : "\r\n");
-    link->awaits_two = is_copied;
+    link->more_lines = is_copied;
+}
+
+/* A copied put waits until the primary and one replica have synced it. */
+static void redis_put_synced(struct link *link, const struct pair *pairs, size_t count,
+                             bool is_copied)
+{
+    redis_put(link, pairs, count, false);
+    if (is_copied) {
+        text_add(&link->out, "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n0\r\n");
+        link->more_lines = 3;
+    }
 }
 
 static void redis_get(struct link *link, const char *key)
@@ -368,9 +379,9 @@ static bool redis_parse(struct link *link)
             break;
         link->is_refused = *line == '-';
         take(link, line, (size_t)(end - line), end);
-        if (link->is_refused || !link->awaits_two)
+        if (link->is_refused || link->more_lines == 0)
             return true;
-        link->awaits_two = false;
+        link->more_lines--;
     }
     return false;
 }
@@ -384,6 +395,8 @@ const struct protocol *protocol_find(const char *name)
          .watch_events = etcd_watch},
         {"nats", nats_greet, nats_put, 1, nats_get, nats_watch, nats_parse, NULL, NULL},
         {"redis", NULL, redis_put, 1, redis_get, redis_watch, redis_parse, NULL, NULL},
+        {"synced-redis", NULL, redis_put_synced, 1, redis_get, redis_watch, redis_parse, NULL,
+         NULL},
     };
 
     for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++)

@@ -46,7 +46,7 @@ class Sizes:
     singly: int = 1000  # Events published one at a time,
     batched: int = 100000  # and with BATCH in flight.
     stored: int = 100000  # Events that a late node lacks.
-    calm: int = 200  # Events at 20 a second,
+    calm: int = 200  # Events at 20 a second, and a fifth as many at 2,
     busy: int = 20000  # at 4,000 a second,
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
@@ -101,7 +101,7 @@ CLUSTER_COLUMNS = {
     "many keys": Column("get, a million keys", "gets/s", "etcd"),
     "watch": Column("put until another node shows it", "ms", "etcd"),
     "command": Column("get as a process", "ms", "Redis"),
-    "memory": Column("memory", "MiB", "etcd"),
+    "memory": Column("memory just after writing", "MiB", "etcd"),
 }
 
 # By the names that everyday.py gives them.
@@ -183,6 +183,7 @@ PARTS = {
         Column("memory at most", "MiB"),
     ]),
     "latency": Part(f"Until all of {NODES} nodes have an event", [
+        Column("2/s: p50", "ms"),
         Column("20/s: p50", "ms"),
         Column("20/s: p99", "ms"),
         Column("4,000/s: p99", "ms"),
@@ -463,10 +464,11 @@ def nats_catch_up(context: Context) -> Figures:
 
 def gossip_latency(context: Context) -> Figures:
     sizes = context.sizes
+    rare = context.run("spread", NODES, 2, sizes.calm // 5)
     calm = context.run("spread", NODES, 20, sizes.calm)
     busy = context.run("spread", NODES, 4000, sizes.busy)
     burst = context.run("spread", NODES, 1000000, sizes.burst)
-    return [calm["p50_ms"], calm["p99_ms"], busy["p99_ms"], burst["events_per_second"],
+    return [rare["p50_ms"], calm["p50_ms"], calm["p99_ms"], busy["p99_ms"], burst["events_per_second"],
             calm["datagrams_per_event"]]
 
 
@@ -509,14 +511,15 @@ def of_registry(kind: type[registry.Registry], nodes: int, **packages: str) -> C
     return measure
 
 
-def serf_latency(context: Context) -> Figures:
+def serf_latency(context: Context, profile: str = "lan") -> Figures:
     need_serf(context)
     sizes = context.sizes
     # What its agents have not sent each other for good they exchange every half a minute.
-    calm = serf.spread(context.place("calm"), NODES, 20, sizes.calm, 35)
-    busy = serf.spread(context.place("busy"), NODES, 4000, sizes.busy, 5)
-    burst = serf.spread(context.place("burst"), NODES, 1000000, sizes.burst, 35)
-    return [calm.within(0.5, sizes.calm), calm.within(0.99, sizes.calm),
+    rare = serf.spread(context.place("rare"), NODES, 2, sizes.calm // 5, 35, profile)
+    calm = serf.spread(context.place("calm"), NODES, 20, sizes.calm, 35, profile)
+    busy = serf.spread(context.place("busy"), NODES, 4000, sizes.busy, 5, profile)
+    burst = serf.spread(context.place("burst"), NODES, 1000000, sizes.burst, 35, profile)
+    return [rare.within(0.5, sizes.calm // 5), calm.within(0.5, sizes.calm), calm.within(0.99, sizes.calm),
             busy.within(0.99, sizes.busy), burst.rate, calm.datagrams]
 
 
@@ -581,6 +584,9 @@ class Measure:
 
 LIMIT = "SQLite alone"
 SYNCED_NATS = "synced NATS"
+SYNCED_REDIS = "synced Redis"
+LOCAL_SERF = "Serf, -profile=local"
+UNSTORED = "signatures, encryption, storage, causal order"
 UNPROMISED = "signatures; a promise that the replica has synced"
 UNSYNCED = "signatures; a sync before the answer"
 
@@ -592,12 +598,16 @@ MEASURES = [
     Measure("cluster", SYNCED_NATS, of_cluster(cluster.SyncedNats, nats_server="nats-server"), "signatures"),
     Measure("cluster", "Redis",
             of_cluster(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"), UNPROMISED),
+    Measure("cluster", SYNCED_REDIS,
+            of_cluster(cluster.SyncedRedis, redis_server="redis-server", redis_cli="redis-tools"), "signatures, failover"),
     Measure("steady", GOSSIP, of_steady(steady.Keeping), "one order of all writes"),
     Measure("steady", "gossip, --store-max 64MiB", of_steady(steady.Limited), "one order of all writes"),
     Measure("steady", "etcd", of_steady(steady.Compacting, etcd="etcd-server", etcdctl="etcd-client"), "signatures"),
     Measure("steady", "NATS", of_steady(cluster.Nats, nats_server="nats-server"), UNSYNCED),
     Measure("steady", SYNCED_NATS, of_steady(cluster.SyncedNats, nats_server="nats-server"), "signatures"),
     Measure("steady", "Redis", of_steady(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"), UNPROMISED),
+    Measure("steady", SYNCED_REDIS,
+            of_steady(cluster.SyncedRedis, redis_server="redis-server", redis_cli="redis-tools"), "signatures, failover"),
     *(Measure("fleet", f"gossip, {count} nodes", of_fleet(count)) for count in (50, 100, 200)),
     Measure("everyday", GOSSIP, of_everyday(cluster.Gossip), "one order of all writes"),
     Measure("everyday", "etcd", of_everyday(cluster.Etcd, etcd="etcd-server", etcdctl="etcd-client"),
@@ -622,18 +632,20 @@ MEASURES = [
     Measure("catchup", "Redis Streams", redis_catch_up, "checks; the reader stores nothing"),
     Measure("catchup", "NATS JetStream", nats_catch_up, "checks; the reader stores nothing"),
     Measure("latency", GOSSIP, gossip_latency),
-    Measure("latency", "Serf", serf_latency, "signatures, storage, causal order"),
+    Measure("latency", "Serf", serf_latency, UNSTORED),
+    Measure("latency", LOCAL_SERF, lambda context: serf_latency(context, "local"), UNSTORED),
     Measure("idle", GOSSIP, gossip_idle, "word of a failed node within seconds; it takes half a minute"),
-    Measure("idle", "Serf", serf_idle, "signatures, storage, causal order"),
+    Measure("idle", "Serf", serf_idle, UNSTORED),
     Measure("heal", GOSSIP, of_heal(partition.PartedGossip)),
     Measure("heal", "etcd", of_heal(partition.PartedEtcd, etcd="etcd-server", etcdctl="etcd-client"), "writes while apart"),
-    Measure("heal", "Serf", of_heal(partition.PartedSerf, serf="serf"), "signatures, storage, causal order"),
+    Measure("heal", "Serf", of_heal(partition.PartedSerf, serf="serf"), UNSTORED),
     Measure("crowd", GOSSIP, of_crowd(crowd.GossipCrowd, need_own_network)),
     Measure("crowd", "gossip, probes of 2 s", of_crowd(crowd.ProbingCrowd, need_own_network)),
-    Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), "signatures, storage, causal order"),
+    Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), UNSTORED),
     Measure("alive", GOSSIP, of_registry(registry.GossipRegistry, NODES)),
     Measure("alive", "gossip, a star of six", of_registry(registry.StarRegistry, 6, nft="nftables")),
-    Measure("alive", "Serf", of_registry(registry.SerfRegistry, NODES, serf="serf"), "signatures, storage, causal order"),
+    Measure("alive", "Serf", of_registry(registry.SerfRegistry, NODES, serf="serf"), UNSTORED),
+    Measure("alive", LOCAL_SERF, of_registry(registry.LocalSerfRegistry, NODES, serf="serf"), UNSTORED),
     Measure("values", GOSSIP, gossip_values),
     Measure("shaped", GOSSIP, gossip_shaped),
     Measure("links", GOSSIP, gossip_links),

@@ -2,6 +2,7 @@
 
 import random
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, Etcd, Gossip, run
 from crowd import SerfCrowd
@@ -41,7 +42,7 @@ class Parted(Cluster):
             + "".join(f"add rule inet cut in th {end} {{ {ports} }} drop; " for end in ("sport", "dport")))
         try:
             self.write_apart()
-            time.sleep(apart_seconds * random.uniform(0.95, 1.05))  # At any point between two retries.
+            time.sleep(apart_seconds * random.uniform(5 / 8, 11 / 8))  # Serf retries every 30 s.
         finally:
             run("nft", "delete table inet cut")
         return self.wait_together()
@@ -61,7 +62,9 @@ class PartedEtcd(Parted, Etcd):
         return self.raft_ports
 
     def is_together(self) -> bool:
-        return all(run(*self.control(node, "--command-timeout", "200ms", "put", f"k{node}", "v")) for node in self.nodes)
+        with ThreadPoolExecutor(len(self.nodes)) as pool:
+            return all(pool.map(lambda node: run(*self.control(node, "--command-timeout", "200ms", "put", f"k{node}", "v")),
+                                self.nodes))
 
 
 class PartedSerf(Parted, SerfCrowd):

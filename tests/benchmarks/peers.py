@@ -25,7 +25,10 @@ def version_of(program: str) -> str | None:
     if Path(path).parent == FETCHED / "bin":
         said = dict(line.split() for line in (FETCHED / "versions").read_text("ascii").splitlines())[CURRENT[program][0]]
     else:
-        said = subprocess.run([path, "--version"], capture_output=True, text=True, check=False).stdout
+        # Debian's Serf does not tell its own version.
+        is_packaged = Path(path).resolve().parent == Path("/usr/bin") and shutil.which("dpkg-query")
+        command = ["dpkg-query", "--show", CURRENT[program][0]] if is_packaged else [path, "--version"]
+        said = subprocess.run(command, capture_output=True, text=True, check=False).stdout
     return next(iter(re.findall(r"\d+(?:\.\d+)+", said)), "0")
 
 

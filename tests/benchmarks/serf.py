@@ -69,7 +69,7 @@ class Agent:
 
 
 @contextlib.contextmanager
-def cluster(directory: Path, count: int) -> Iterator[list[Agent]]:
+def cluster(directory: Path, count: int, profile: str = "lan") -> Iterator[list[Agent]]:
     """So many agents that know each other."""
     with contextlib.ExitStack() as stack:
         agents = []
@@ -79,7 +79,7 @@ def cluster(directory: Path, count: int) -> Iterator[list[Agent]]:
             log = directory / f"log{number}"
             bind, control = first if number == 0 else free_port(), free_port()
             command = ["serf", "agent", f"-node=n{number}", f"-bind={LOOPBACK}:{bind}",
-                       f"-rpc-addr={LOOPBACK}:{control}", "-log-level=warn"]
+                       f"-rpc-addr={LOOPBACK}:{control}", "-log-level=warn", f"-profile={profile}"]
             if number > 0:
                 command.append(f"-retry-join={LOOPBACK}:{first}")
             process = stack.enter_context(running(command, log))
@@ -118,12 +118,12 @@ class Spread:
         return self.latencies[place] * 1000 if place < len(self.latencies) else math.inf
 
 
-def spread(directory: Path, nodes: int, rate: int, events: int, patience: float) -> Spread:
+def spread(directory: Path, nodes: int, rate: int, events: int, patience: float, profile: str) -> Spread:
     """Has the agents publish events in turn, rate a second, and waits for those that still come, so
     many seconds from one to the next."""
     missing = [nodes] * events
     latencies: list[float] = []
-    with cluster(directory, nodes) as agents, selectors.DefaultSelector() as selector:
+    with cluster(directory, nodes, profile) as agents, selectors.DefaultSelector() as selector:
         for agent in agents:
             selector.register(agent.connection, selectors.EVENT_READ, agent)
         before, _ = traffic()

@@ -24,7 +24,7 @@ class Compacting(cluster.Etcd):
 def spent(nodes: cluster.Cluster) -> list[tuple[float, int]]:
     """For each server, its processor time in seconds and the bytes that it has written."""
     def of_process(folder: Path) -> tuple[float, int]:
-        ticks = (folder / "stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()[11:13]
+        ticks = (folder / "stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()[11:15]  # Also of its children.
         written = re.findall(r"\nwrite_bytes: (\d+)", (folder / "io").read_text(encoding="ascii"))[0]
         return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"), int(written)
 
