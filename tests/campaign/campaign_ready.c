@@ -62,14 +62,16 @@ static uint32_t find_lacking(const struct campaign *campaign, unsigned number, u
     return HISTORY_NONE;
 }
 
-/* A node takes no floor of a limited member, and waits for it only so long. */
+/* A node takes no floor of a limited member, and waits for it only so long. That time begins
+ * with its process, even if a pause delays its first run. */
 static bool excuse_limited(const struct campaign *campaign, unsigned number, unsigned other)
 {
     struct checker *checker = campaign->world->checker;
     const struct node_record *peer = &checker->nodes[other];
-    bool is_excused = peer->identity->certificate.limit.is_set &&
-                      (!counts_cover(&checker->nodes[number].have, &peer->floors) ||
-                       campaign->nodes[number].started_ms + LIMITED_MS <= campaign->world->now_ms);
+    bool is_excused =
+        peer->identity->certificate.limit.is_set &&
+        (!counts_cover(&checker->nodes[number].have, &peer->floors) ||
+         campaign->world->nodes[number].started_ms + LIMITED_MS <= campaign->world->now_ms);
 
     checker->stats.excuses[EXCUSE_LIMITED] |= is_excused;
     return is_excused;

@@ -46,6 +46,13 @@ scripts = {'known_failures': {'args': [simulate, known_faults], 'timeout': 300, 
 
 test('fixed_period', simulate, suite: 'campaign', timeout: 300, args: ['--fixed-period', '6', '12'])
 
+# The checker has once taken these sound runs for faults.
+foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'],
+                       'paused_at_the_start': ['--joint', '--limited', '131006000370'],
+                       'stamps_between_runs': ['--access', '131007000093']}
+  test(name, simulate, suite: 'campaign', timeout: 300, args: words)
+endforeach
+
 # Campaigns reach the deepest calls of a node, such as those for forks, evictions and floors.
 if not is_sanitized
   test('small_stack', find_program('sh'), suite: 'campaign', timeout: 300, args: ['-c',

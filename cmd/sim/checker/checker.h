@@ -225,6 +225,10 @@ int checker_lost_values(struct checker *checker, struct gossip_store *store);
 /* Call this before each save: what the node's wall clock shows. */
 void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
 
+/* The same before each run that begins a new batch. A call between two runs, such as an eviction,
+ * can deliver events that the next run saves. The node follows their stamps by this reading. */
+void checker_set_run_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
+
 /* A publication, and the dot that its node gives it. */
 struct checker_request {
     struct gossip_dot dot;

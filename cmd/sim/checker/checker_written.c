@@ -45,7 +45,10 @@ static void check_stamp(struct checker *checker, unsigned number, uint32_t event
 
 void checker_follow_stamp(struct node_record *node, uint64_t stamp)
 {
-    uint64_t furthest = hlc_make(node->wall_ms + GOSSIP_HLC_AHEAD_MS, UINT16_MAX);
+    uint64_t read_ms = node->run_wall_ms > 0 && node->run_wall_ms < node->wall_ms
+                           ? node->run_wall_ms
+                           : node->wall_ms;
+    uint64_t furthest = hlc_make(read_ms + GOSSIP_HLC_AHEAD_MS, UINT16_MAX);
 
     if (stamp > furthest)
         stamp = furthest;
