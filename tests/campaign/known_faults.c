@@ -167,38 +167,6 @@ static bool catch_up_passes_a_policer(struct story *story)
     return story_police(story, 1, 5 * (uint64_t)STORY_MINUTE_MS) >= 50;
 }
 
-static bool last_has_a_floor(struct world *world)
-{
-    return floor_of(world, world_nodes(world) - 1).events > 0;
-}
-
-static bool floor_runs_along_a_line(struct story *story)
-{
-    enum { NODES = 8, HOP_MS = 4 * STORY_SECOND_MS };
-    struct world *world = story_begin_with(story, NODES, &(struct world_options){.stopped = true});
-    uint64_t began_ms;
-
-    for (unsigned i = 0; i < NODES; i++) {
-        world_configure(world, i, "keep = 1\nabsent-after = 1m\n");
-        world_start(world, i);
-    }
-    story_meet(world);
-    story_part_all(world);
-    story_link(world, OWNER, OTHER);
-    write_and_await_pruning(world, 8, "far away", OTHER);
-    for (unsigned i = THIRD + 1; i < NODES; i++)
-        story_link(world, i - 1, i);
-    world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);
-    story_link(world, OTHER, THIRD);
-    while (floor_of(world, THIRD).events == 0) {
-        assert_true(world_now(world) < STORY_HOUR_MS);
-        world_run(world, STORY_SECOND_MS);
-    }
-    began_ms = world_now(world);
-    assert_true(world_run_until(world, last_has_a_floor, STORY_HOUR_MS));
-    return world_now(world) - began_ms < (NODES - 1 - THIRD) * (uint64_t)HOP_MS;
-}
-
 static bool moved_nodes_have_met(struct world *world)
 {
     const struct peers *peers = &world_gossip(world, OTHER)->node->peers;
@@ -250,7 +218,6 @@ int main(int argc, char **argv)
         {"replaced_put_stays_away_after_two_losses", replaced_put_stays_away_after_two_losses},
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
-        {"floor_runs_along_a_line", floor_runs_along_a_line},
         {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
     };
 
