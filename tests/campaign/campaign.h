@@ -31,6 +31,7 @@ struct campaign_coverage {
     uint64_t runs;
     uint64_t simulated_ms;
     uint64_t nodes;
+    uint64_t lost_by_kind;
     uint64_t converged_ms_max; /* The longest time that nodes took to agree after the faults had
                                   ended. */
     uint64_t actions[ACTIONS];

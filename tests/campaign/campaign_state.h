@@ -38,7 +38,8 @@ struct campaign {
     struct campaign_node *nodes;
     struct layout layout;
     struct world_wrongs wrongs;
-    uint64_t published; /* Publications that nodes have accepted. */
+    uint32_t *lost_kinds; /* As bits, by sender and receiver; NULL: no link has lost any. */
+    uint64_t published;   /* Publications that nodes have accepted. */
     uint64_t published_bytes;
     struct campaign_coverage coverage;
     uint8_t *payload;
@@ -140,6 +141,9 @@ bool living_is_expiry(const struct history_event *event);
 bool traffic_pass(void *context, unsigned from, unsigned to,
                   const struct gossip_datagram *datagram);
 void traffic_require_idle(struct campaign *campaign);
+
+/* ACTION_LOSE_KINDS. It ends with the faults. */
+void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, uint32_t kinds);
 
 /* Whether neither the layout nor a cut or a split stops datagrams in this direction. */
 bool traffic_has_way(const struct campaign *campaign, unsigned from, unsigned to);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <limits.h>
 
+#include "cmd/base/allocate.h"
 #include "gossip/base/least.h"
 #include "gossip/state/targets.h"
 
@@ -47,6 +48,36 @@ static void judge_sum(const struct campaign *campaign)
                        allowed * world->count);
 }
 
+void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, uint32_t kinds)
+{
+    size_t count = campaign->world->options.nodes_max;
+
+    if (campaign->lost_kinds == NULL)
+        campaign->lost_kinds = room_new(count * count * sizeof(*campaign->lost_kinds));
+    campaign->lost_kinds[from * count + to] = kinds;
+    for (size_t i = 0; i < count && from == to; i++)
+        campaign->lost_kinds[from * count + i] = campaign->lost_kinds[i * count + from] = kinds;
+}
+
+/* The checker has just opened this box, so it knows the key. */
+static bool is_of_lost_kind(const struct campaign *campaign, unsigned from, unsigned to,
+                            const struct gossip_datagram *datagram)
+{
+    const struct checker *checker = campaign->world->checker;
+    uint32_t kinds = campaign->lost_kinds == NULL || campaign->is_calm
+                         ? 0
+                         : campaign->lost_kinds[from * campaign->world->options.nodes_max + to];
+    const struct pair *pair = kinds != 0 ? &checker->pairs[from * checker->node_max + to] : NULL;
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+    enum datagram_kind kind;
+
+    return pair != NULL && pair->is_fit &&
+           datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
+           kind == DATAGRAM_BOX &&
+           box_open(checker->crypto, pair->key, datagram->data, datagram->size, plain) > 0 &&
+           plain[0] < MESSAGE_KINDS && (kinds >> plain[0] & 1) != 0;
+}
+
 bool traffic_pass(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
 {
     struct campaign *campaign = context;
@@ -54,6 +85,10 @@ bool traffic_pass(void *context, unsigned from, unsigned to, const struct gossip
 
     if (from == UINT_MAX || to == UINT_MAX)
         return false;
+    if (is_of_lost_kind(campaign, from, to, datagram)) {
+        campaign->coverage.lost_by_kind++;
+        return true;
+    }
     if (campaign->is_calm && ++campaign->calm_sent % JUDGED_EVERY == 0)
         judge_sum(campaign);
     if (campaign->is_calm && traffic_has_way(campaign, from, to))

@@ -18,6 +18,7 @@ campaign_sources = files(
   'plan_access.c',
   'plan_joint.c',
   'plan_retention.c',
+  'plan_swarm.c',
   'plan_writers.c',
   'rogue.c',
   'rogue_floors.c',

@@ -86,6 +86,9 @@ static const char *const names[ACTIONS] = {
     [ACTION_ACCESS] = "access",
     [ACTION_LIMIT] = "limit",
     [ACTION_OTHER_FILES] = "other-files",
+    [ACTION_LOSE_KINDS] = "lose-kinds",
+    [ACTION_LOOK] = "look",
+    [ACTION_ASK_MEMBERS] = "ask-members",
 };
 
 const char *action_name(enum action_kind kind)
@@ -171,6 +174,10 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     }
     case ACTION_LIMIT:
         snprintf(detail, sizeof(detail), "%" PRIu64 " bytes", action->number);
+        break;
+    case ACTION_LOSE_KINDS:
+        snprintf(detail, sizeof(detail), "n%u to n%u: the bits %" PRIx64, node, other,
+                 action->number);
         break;
     case ACTION_OTHER_FILES:
         snprintf(detail, sizeof(detail), "n%u: %" PRIu64 " bytes", node, action->number);
@@ -267,6 +274,8 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     case ACTION_BACKUP_STORE:
     case ACTION_RESTORE_STORE:
     case ACTION_REBOOT:
+    case ACTION_LOOK:
+    case ACTION_ASK_MEMBERS:
         snprintf(detail, sizeof(detail), "n%u", node);
         break;
     }

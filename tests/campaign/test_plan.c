@@ -295,6 +295,49 @@ static void test_capabilities_switch_faults_on(void **state)
     assert_true(drawn.kinds[ACTION_FLIP] > 0);
 }
 
+/* A swarm keeps the actions of its plan in their order, and draws each of its parts in some runs.
+ */
+static void test_a_swarm_only_adds(void **state)
+{
+    unsigned added[ACTIONS] = {0};
+    unsigned differing = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        struct text settings[2] = {0};
+        struct plan plain;
+        struct plan swarm;
+        size_t kept = 0;
+
+        plan_draw_joint(&plain, seed);
+        plan_draw_joint(&swarm, seed);
+        plan_swarm(&swarm, seed);
+        for (size_t i = 0; i < swarm.action_count; i++) {
+            const struct action *action = &swarm.actions[i];
+
+            assert_true(i == 0 || swarm.actions[i - 1].at_ms <= action->at_ms);
+            if (action->kind >= ACTION_LOSE_KINDS) {
+                added[action->kind]++;
+                continue;
+            }
+            assert_int_equal(action->kind, plain.actions[kept].kind);
+            assert_int_equal(action->at_ms, plain.actions[kept++].at_ms);
+        }
+        assert_int_equal(kept, plain.action_count);
+        plan_own_settings(&plain, 0, &settings[0]);
+        assert_int_equal(settings[0].size, 0);
+        for (unsigned i = 0; i < 2; i++)
+            plan_own_settings(&swarm, i, &settings[i]);
+        differing += settings[0].size != settings[1].size;
+        text_clear(&settings[0]);
+        text_clear(&settings[1]);
+        plan_clear(&plain);
+        plan_clear(&swarm);
+    }
+    require_all(added + ACTION_LOSE_KINDS, ACTIONS - ACTION_LOSE_KINDS);
+    assert_in_range(differing, 20, 60);
+}
+
 /* In every fifth seed a member goes wrong, in each of the ways, and half of them meet a budget. */
 static void test_members_that_go_wrong(void **state)
 {
@@ -473,6 +516,7 @@ int main(void)
         cmocka_unit_test(test_times_ascend),
         cmocka_unit_test(test_everything_comes_up),
         cmocka_unit_test(test_capabilities_switch_faults_on),
+        cmocka_unit_test(test_a_swarm_only_adds),
         cmocka_unit_test(test_members_that_go_wrong),
         cmocka_unit_test(test_disks_are_drawn_apart),
         cmocka_unit_test(test_what_begins_ends),
