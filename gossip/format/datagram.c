@@ -4,9 +4,10 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/base/small_limits.h"
 
 enum {
-    VERSION = 1,
+    VERSION = SHIPPED_OR_SMALL(1, 129),
     TAG_OFFSET = GOSSIP_HEADER_SIZE,
     TAG_SIZE = 16,
     BODY_SIZE_OFFSET = TAG_OFFSET + TAG_SIZE,
