@@ -67,7 +67,7 @@ const struct command *command_find(const char *name); /* Returns NULL if there i
 const char *command_group_title(enum command_group group);
 const char *command_group_summary(enum command_group group);
 
-/* Returns the text of `gossip help` on a topic; NULL if there is no such topic. */
+/* Returns the text of `gossip help` on a topic, until the next call; NULL if there is none. */
 const char *command_topic(const char *name);
 
 /* Set command and words, and leave the rest zero. */
