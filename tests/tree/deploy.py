@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What can be told of deploy/, debian/ and docs/how-to/service.md without booting a machine.
+"""What can be told of deploy/, debian/ and the steps for services without booting a machine.
 scripts/packages checks the rest.
 
     deploy.py ROOT GOSSIP VERSION
@@ -60,15 +60,12 @@ class Units(Case):
 
 
 class Texts(unittest.TestCase):
-    def test_each_block_of_the_page_is_run_or_marked(self):
-        script = runpy.run_path(str(ROOT / "scripts/packages"))
-        found = script["blocks"]((ROOT / "docs/how-to/service.md").read_text(encoding="utf-8"))
-        followed = re.findall(r'self\.follow\("(.*)"\)', (ROOT / "scripts/packages").read_text())
+    def test_each_block_that_names_a_machine_is_run(self):
+        """pages.py runs the other blocks, unless they have another mark."""
+        found = runpy.run_path(str(ROOT / "scripts/packages"))["blocks"]()
+        followed = re.findall(r'self\.follow\("(.*?)"\)', (ROOT / "scripts/packages").read_text())
         self.assertTrue(followed)
-        self.assertEqual([block.section for block in found if block.machines], followed)
-        for page in ("```sh\nls\n```", "```sh\n# on n9\nls\n```", "```\nls\n```", "    ls"):
-            with self.assertRaises(script["Fault"]):
-                list(script["blocks"](page))
+        self.assertCountEqual([block.section for block in found], followed)
 
     def test_the_packages_have_the_version_of_the_project(self):
         self.assertEqual((ROOT / "debian/changelog").read_text().split()[1], f"({VERSION})")

@@ -23,7 +23,7 @@ A block of language `sh` has commands alone, so that it can be copied as it stan
 it prints is the block of language `text` that follows, or nothing. Lines in RUN_ELSEWHERE cannot run
 inside a test, and have blocks of their own; with --after, what is shown after one of them is compared
 with OUTPUT. A block is left out if its first line is `# not checked`, or `# checked by` and the path of
-the test that runs it.
+the test that runs it, or if that line names the machine on which another test runs it.
 
 With --paste, all blocks of language `sh` under a heading are run as one, as people do who copy a whole
 section: as a script, which ends at the first failure; typed into a terminal; and pasted there, where
@@ -46,6 +46,7 @@ from pathlib import Path
 
 EMBED = "cc examples/embed.c $(pkg-config --cflags --libs gossip) -o embed"
 ON_MACHINE = re.compile(r"# On (office|shop):")  # Such blocks are for two_machines.py.
+ON_SERVICE = re.compile(r"# on \w")  # And such ones for scripts/packages.
 RUN_ELSEWHERE = {
     "scripts/build": "ordinary_user.py",
     "sudo meson install -C build-release --no-rebuild": "ordinary_user.py",
@@ -117,7 +118,7 @@ def runs_elsewhere(first, lines):
 
 def is_marked(lines):
     return bool(lines) and (lines[0] == NOT_CHECKED or lines[0].startswith(CHECKED_BY)
-                            or bool(ON_MACHINE.match(lines[0])))
+                            or bool(ON_MACHINE.match(lines[0]) or ON_SERVICE.match(lines[0])))
 
 
 def has_steps(text):
