@@ -41,7 +41,8 @@ struct floor_commit {
     struct gossip_removal *removals;
     size_t removal_count;
     size_t removal_capacity;
-    /* The commit may also use the room in the store that is held back for deletes. */
+    /* The commit may also use the room in the store that is held back for deletes, and exceed
+     * space.soft_limit. */
     bool is_urgent;
 };
 
