@@ -50,7 +50,9 @@ test('fixed_period', simulate, suite: 'campaign', timeout: 300, args: ['--fixed-
 # The checker has once taken these sound runs for faults.
 foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'],
                        'paused_at_the_start': ['--joint', '--limited', '131006000370'],
-                       'stamps_between_runs': ['--access', '131007000093']}
+                       'stamps_between_runs': ['--access', '131007000093'],
+                       'delete_above_the_limit': ['--small-disks', '--swarm', '557019537766'],
+                       'copies_are_not_removed': ['--access', '--swarm', '372003860049']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 

@@ -431,7 +431,8 @@ void checker_refused(struct checker *checker, unsigned number,
         break;
     case GOSSIP_ERR_INDEXING:
         checker->stats.refused_indexing++;
-        has_reason = needs_index;
+        /* A store above its limit takes a delete only if the key has a value. */
+        has_reason = needs_index || (publication->deletes && checker->is_full);
         break;
     case GOSSIP_ERR_PERMISSION:
         has_reason = !checker_may_write(checker, number, publication->key);
