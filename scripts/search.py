@@ -58,6 +58,8 @@ def verdict_of(status: int, output: str) -> str:
     """The same for all failures of one kind: the invariant and its witness without numbers, or the place of a crash."""
     if status == 0:
         return PASSED
+    if status == -signal.SIGKILL:
+        return "it was killed, perhaps for lack of memory"
     if status == -signal.SIGXCPU:
         return "spin: it has used up its processor time"
     if crash := re.search(r"(\S+\.[ch]:\d+: .*Assertion .* failed|SUMMARY: .*|\S+ runtime error: .*)", output):
@@ -69,10 +71,11 @@ def verdict_of(status: int, output: str) -> str:
 
 def summary(runs: list[Run], code: str) -> str:
     present = [run for run in runs if run.code == code]
-    lines = [f"  {'mode':<34}{'hours':>8}{'campaigns':>12}{'failed':>8}"]
+    lines = [f"  {'mode':<34}{'hours':>8}{'campaigns':>12}{'failed':>8}{'hours of the present code':>28}"]
     for mode in sorted({run.mode for run in runs}):
         own = [run for run in runs if run.mode == mode]
-        lines.append(f"  {mode:<34}{hours_of(own):>8.2f}{len(own):>12,}{sum(run.verdict != PASSED for run in own):>8}")
+        lines.append(f"  {mode:<34}{hours_of(own):>8.2f}{len(own):>12,}{sum(run.verdict != PASSED for run in own):>8}"
+                     f"{hours_of([run for run in own if run.code == code]):>28.2f}")
     failures = collections.defaultdict(list)
     for run in runs:
         if run.verdict != PASSED:
@@ -105,6 +108,7 @@ class Search:
             self.seconds[run.mode] += run.seconds if run.code == self.code else 0
         self.lock = threading.Lock()
         self.is_stopped = False
+        self.running: set[int] = set()  # The ids of the campaigns' processes.
 
     def hours_done(self) -> float:
         return sum(self.seconds.values()) / 3600
@@ -123,7 +127,11 @@ class Search:
             seed = random.randrange(10**11, 10**12)
             with self.start([*command, str(seed)]) as process:
                 assert process.stdout is not None
+                with self.lock:
+                    self.running.add(process.pid)
                 output = process.stdout.read().decode(errors="replace")
+                with self.lock:
+                    self.running.remove(process.pid)
                 _, status, used = os.wait4(process.pid, 0)
                 process.returncode = os.waitstatus_to_exitcode(status)
             if process.returncode in (-signal.SIGINT, -signal.SIGTERM, -signal.SIGHUP):
@@ -131,6 +139,12 @@ class Search:
             else:
                 self.note(Run(self.commit, self.code, mode.name, seed, round(used.ru_utime + used.ru_stime, 3),
                               " ".join(verdict_of(process.returncode, output).split()), " ".join([*command, str(seed)])))
+
+    def stop(self) -> None:
+        with self.lock:
+            self.is_stopped = True
+            for process in self.running:
+                os.kill(process, signal.SIGTERM)
 
     def note(self, run: Run) -> None:
         with self.lock, self.log.open("a", encoding="utf-8") as log:
@@ -149,16 +163,22 @@ class Search:
         if self.log.exists() and not self.log.read_bytes().endswith(b"\n"):
             with self.log.open("a", encoding="utf-8") as log:
                 print(file=log)
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
             workers = [pool.submit(self.work) for _ in range(jobs)]
             try:
-                while concurrent.futures.wait(workers, PROGRESS_SECONDS).not_done:
+                while not concurrent.futures.wait(workers, PROGRESS_SECONDS, concurrent.futures.FIRST_COMPLETED).done:
                     with self.lock:
                         print(f"{self.hours_done():.2f} of {self.hours:g} processor hours;",
                               "%d passed, %d failed" % self.count(), file=sys.stderr, flush=True)
             except KeyboardInterrupt:
-                self.is_stopped = True
+                pass
+            if self.hours_done() < self.hours:  # It was interrupted, or a worker has failed.
+                self.stop()
             for worker in workers:
                 worker.result()
         print(summary(self.runs, self.code))
+        if self.hours_done() < self.hours:
+            print("The search was interrupted; the same command goes on.")
+            sys.exit(130)
         return self.count()
