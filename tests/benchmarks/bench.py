@@ -9,8 +9,10 @@ import json
 import os
 import re
 import runpy
+import select
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -112,6 +114,19 @@ class Bench(unittest.TestCase):
             [sys.executable, "-B", ROOT / "tests/benchmarks/chart.py", out]))
         self.assertLessEqual({figure["figure"] for figure in own}, set(chart.itertext()))
         self.assert_nothing_is_left()
+
+    def test_a_late_last_answer_does_not_lower_a_rate(self) -> None:
+        """Redis confirms the last synced puts of a load only after a second."""
+        with socket.create_server(("127.0.0.1", 0)) as server, subprocess.Popen(
+                [BUILD / "tests/benchmarks/benchmark_load", "redis", str(server.getsockname()[1]), "put", "2", "0", "1000000000", "500"],
+                stdout=subprocess.PIPE) as load, server.accept()[0] as quick, server.accept()[0] as late:
+            while quick.recv(4096):
+                quick.sendall(b"+OK\r\n")
+                if not select.select([quick], [], [], 2)[0]:
+                    break
+            late.sendall(b"+OK\r\n")
+            figures = json.loads(load.communicate()[0])
+        self.assertLess(figures["count"] / figures["per_second"], figures["max_ms"] / 1000)
 
     def test_many_values(self) -> None:
         with self.start("bulk", "port", "wear", "heal") as process:

@@ -60,7 +60,8 @@ struct load {
     uint64_t first;
     uint64_t count;
     uint64_t sent;
-    double end; /* 0: none. */
+    double end;  /* 0: none. */
+    double rate; /* Keys a second until the first client stopped at that end, or 0. */
     struct splitmix lots;
     char letters[LETTERS + VALUE_SIZE];
     double *times;
@@ -237,6 +238,9 @@ static double run_clients(struct load *load, const char *address, size_t count, 
             note_time(load, client->began);
             open -= !ask(load, client);
         }
+        /* The load thins out after the end, and Redis then waits a second for its replicas. */
+        if (open < count && load->rate == 0 && load->end > 0 && now() > load->end)
+            load->rate = (double)(load->time_count * load->at_once) / (now() - began);
     }
     seconds = now() - began;
     for (size_t i = 0; i < count; i++)
@@ -461,7 +465,8 @@ int main(int argc, char **argv)
     qsort(load.times, load.time_count, sizeof(*load.times), by_size);
     printf("{\"count\":%" PRIu64
            ",\"per_second\":%.1f,\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"max_ms\":%.4f}\n",
-           load.sent, (double)load.sent / seconds, load.times[load.time_count / 2] * 1e3,
-           load.times[load.time_count * 99 / 100] * 1e3, load.times[load.time_count - 1] * 1e3);
+           load.sent, load.rate > 0 ? load.rate : (double)load.sent / seconds,
+           load.times[load.time_count / 2] * 1e3, load.times[load.time_count * 99 / 100] * 1e3,
+           load.times[load.time_count - 1] * 1e3);
     return 0;
 }
