@@ -34,7 +34,8 @@ struct sqlite_database {
     uint64_t page_size;
     uint64_t wal_pages;        /* Pages in the log after the last commit. */
     uint64_t checkpoint_at;    /* The next checkpoint comes at this many pages. */
-    uint64_t checkpoint_pages; /* The usual distance of checkpoints. */
+    uint64_t checkpoint_pages; /* The present distance of checkpoints. */
+    uint64_t checkpoint_usual; /* The same where no limit shortens it. */
     int failure;               /* What every later save returns; GOSSIP_OK: no error. */
     bool busy;                 /* A visit is running. */
     bool had_log;              /* There was a log when the file was opened. */

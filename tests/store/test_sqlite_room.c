@@ -15,12 +15,15 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "gossip/base/least.h"
 #include "gossip/directory.h"
+#include "gossip/floors/floor_store.h"
 #include "gossip/library/service.h"
 #include "gossip/values/segment.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
 #include "store/base/node_files.h"
+#include "store/sqlite/sqlite.h"
 #include "store/virtual/virtual_disk.h"
 #include "tests/store/files_fixture.h"
 #include "tests/support/scratch.h"
@@ -99,6 +102,32 @@ static void test_large_saves_keep_the_limit(void **state)
         fill(GOSSIP_NEED_PRUNE, BODY, LIMIT);
         assert_int_equal(remove_until(GOSSIP_NEED_PRUNE, saved), GOSSIP_OK);
     }
+}
+
+static uint64_t longest_log_under(uint64_t limit)
+{
+    uint64_t longest = 0;
+
+    table->ops->limit(table, limit);
+    for (unsigned i = 0; i < 40; i++) {
+        assert_int_equal(save_event(1), GOSSIP_OK);
+        longest = most(longest, sqlite_store_wal_pages(store));
+    }
+    return longest;
+}
+
+/* The limit sinks while other files take its room. */
+static void test_checkpoints_follow_the_present_limit(void **state)
+{
+    uint64_t usual;
+
+    (void)state;
+    open_store("node.db", GOSSIP_SQLITE_CREATE);
+    usual = longest_log_under(LIMIT);
+    assert_true(usual > 10);
+    table->ops->limit(table, 1);
+    assert_in_range(longest_log_under(FLOOR_LIFTED_LIMIT), 0, usual / 4);
+    assert_in_range(longest_log_under(LIMIT), usual - usual / 4, usual + usual / 4);
 }
 
 /* Another program takes each byte that the store gives back. */
@@ -239,6 +268,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_each_need_gets_more_of_the_limit, enter, leave),
         cmocka_unit_test_setup_teardown(test_large_saves_keep_the_limit, enter, leave),
+        cmocka_unit_test_setup_teardown(test_checkpoints_follow_the_present_limit, enter, leave),
         cmocka_unit_test_setup_teardown(test_reserve_is_for_making_room, enter, leave),
         cmocka_unit_test_setup_teardown(test_failed_store_writes_nothing_at_its_close, enter,
                                         leave),
