@@ -167,6 +167,24 @@ static bool catch_up_passes_a_policer(struct story *story)
     return story_police(story, 1, 5 * (uint64_t)STORY_MINUTE_MS) >= 50;
 }
 
+/* The line could carry a copy for each node beyond it in nine minutes. */
+static bool burst_passes_a_shared_line(struct story *story)
+{
+    enum { NODES = 24, SHARING = 8 };
+    static const char payload[24000];
+    struct world *world = story_begin(story, NODES);
+    struct virtual_access line = access_profiles[ACCESS_2G];
+
+    line.site = 1;
+    for (unsigned i = NODES - SHARING; i < NODES; i++)
+        virtual_network_set_access(world_network(world), i, &line);
+    for (unsigned i = 0; i < 7; i++)
+        assert_true(world_publish(world, NODES - 1, payload, sizeof(payload)));
+    world_run(world, 15 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(world_is_sound(world));
+    return story_have(world, OWNER, NODES - 1) == 7;
+}
+
 static bool moved_nodes_have_met(struct world *world)
 {
     const struct peers *peers = &world_gossip(world, OTHER)->node->peers;
@@ -218,6 +236,7 @@ int main(int argc, char **argv)
         {"replaced_put_stays_away_after_two_losses", replaced_put_stays_away_after_two_losses},
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
+        {"burst_passes_a_shared_line", burst_passes_a_shared_line},
         {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
     };
 
