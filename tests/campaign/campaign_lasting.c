@@ -140,6 +140,14 @@ static void judge_full(struct campaign *campaign, unsigned full, unsigned writer
     require_reports(campaign, full);
 }
 
+/* The usual times assume faster links than a --rate-max leaves. */
+static uint64_t sending_ms(const struct world *world)
+{
+    uint64_t rate = world->options.rate_max;
+
+    return rate == 0 ? 0 : (uint64_t)VALUES * VALUE_SIZE * world->count * SECOND_MS / rate;
+}
+
 void lasting_fill_node(struct campaign *campaign)
 {
     struct world *world = campaign->world;
@@ -156,7 +164,7 @@ void lasting_fill_node(struct campaign *campaign)
     world_run(world, MINUTE_MS);
     world_fill_disk(world, full, 0);
     write_values(campaign, writer);
-    world_run(world, 2 * (uint64_t)MINUTE_MS);
+    world_run(world, 2 * (uint64_t)MINUTE_MS + sending_ms(world));
     judge_full(campaign, full, writer);
     world_fill_disk(world, full, UINT64_MAX);
     world_run(world, BACK_MS);
@@ -164,9 +172,6 @@ void lasting_fill_node(struct campaign *campaign)
         !(gossip_room(world_gossip(world, full), &room) == GOSSIP_OK && room.is_full))
         checker_report(world->checker, INVARIANT_RETURN, "n%u has room again, and does not write",
                        full + 1);
-    /* The usual time for agreement assumes faster links. */
     if (world->options.rate_max > 0)
-        (void)world_run_until(world, world_in_step,
-                              (uint64_t)VALUES * VALUE_SIZE * world->count * SECOND_MS /
-                                  world->options.rate_max);
+        (void)world_run_until(world, world_in_step, sending_ms(world));
 }

@@ -13,6 +13,7 @@
 #include "cmd/base/allocate.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
+#include "gossip/members/lacks.h"
 
 /* By then a node has given up waiting for peers, also for those that had answered. */
 enum { ALONE_MS = 90 * SECOND_MS, LIMITED_MS = 59 * SECOND_MS };
@@ -96,15 +97,24 @@ static bool has_answered(const struct peer *peer)
     return peer->answers > 0 || peer->in_step;
 }
 
+/* A node need not wait for a peer whose events do not come, and a swarm can lose all their pieces.
+ */
+static bool is_kept_stuck(const struct campaign *campaign, const struct gossip_node *node,
+                          const struct peer *peer)
+{
+    return campaign->coverage.lost_by_kind > 0 &&
+           lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK;
+}
+
 /* An event that an answering peer had at the start of node, and that node lacks; or HISTORY_NONE.
  */
 static uint32_t find_owed(struct campaign *campaign, unsigned number, unsigned *ret_other)
 {
     struct world *world = campaign->world;
-    const struct peers *peers = &world_gossip(world, number)->node->peers;
+    const struct gossip_node *node = world_gossip(world, number)->node;
 
-    for (size_t i = 0; i < peers->count; i++) {
-        const struct peer *peer = peers->items[i];
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
         unsigned other = world_find_key(world, peer->certificate.key);
         uint32_t event = peer->state == GOSSIP_PEER_ALIVE && has_answered(peer) &&
                                  !peer->has_left && other != UINT_MAX &&
@@ -113,7 +123,8 @@ static uint32_t find_owed(struct campaign *campaign, unsigned number, unsigned *
                              ? find_lacking(campaign, number, other)
                              : HISTORY_NONE;
 
-        if (event != HISTORY_NONE && !excuse_limited(campaign, number, other)) {
+        if (event != HISTORY_NONE && !is_kept_stuck(campaign, node, peer) &&
+            !excuse_limited(campaign, number, other)) {
             *ret_other = other;
             return event;
         }

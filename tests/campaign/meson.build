@@ -52,7 +52,14 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'paused_at_the_start': ['--joint', '--limited', '131006000370'],
                        'stamps_between_runs': ['--access', '131007000093'],
                        'delete_above_the_limit': ['--small-disks', '--swarm', '557019537766'],
-                       'copies_are_not_removed': ['--access', '--swarm', '372003860049']}
+                       'copies_are_not_removed': ['--access', '--swarm', '372003860049'],
+                       'floor_before_a_delete': ['--small-disks', '495691645672'],
+                       'rebuilt_in_an_aged_world': ['--small-disks', '--swarm', '774139890288'],
+                       'reserve_is_made_again': ['--small-disks', '--swarm', '708180994709'],
+                       'all_full_without_receipts': ['--small-disks', '--swarm', '850500339623'],
+                       'pieces_are_lost': ['--joint', '--swarm', '560280453709'],
+                       'disk_fills_slowly': ['--access', '--swarm', '765370203521'],
+                       'values_along_a_line': ['--layouts', '--swarm', '368750411105']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 
