@@ -119,14 +119,16 @@ class Bench(unittest.TestCase):
         """Redis confirms the last synced puts of a load only after a second."""
         with socket.create_server(("127.0.0.1", 0)) as server, subprocess.Popen(
                 [BUILD / "tests/benchmarks/benchmark_load", "redis", str(server.getsockname()[1]), "put", "2", "0", "1000000000", "500"],
-                stdout=subprocess.PIPE) as load, server.accept()[0] as quick, server.accept()[0] as late:
-            while quick.recv(4096):
-                quick.sendall(b"+OK\r\n")
-                if not select.select([quick], [], [], 2)[0]:
-                    break
-            late.sendall(b"+OK\r\n")
-            figures = json.loads(load.communicate()[0])
-        self.assertLess(figures["count"] / figures["per_second"], figures["max_ms"] / 1000)
+                stdout=subprocess.PIPE) as load:
+            server.settimeout(60)
+            with server.accept()[0] as quick, server.accept()[0] as late:
+                while select.select([quick], [], [], 3)[0] and quick.recv(4096):  # The last pause is the delay under test.
+                    quick.sendall(b"+OK\r\n")
+                late.sendall(b"+OK\r\n")
+                figures = json.loads(load.communicate()[0])
+        seconds = (figures["count"] - 1) / figures["per_second"]
+        self.assertGreater(seconds, 0.49)
+        self.assertLess(seconds, figures["max_ms"] / 1000 - 1)
 
     def test_many_values(self) -> None:
         with self.start("bulk", "port", "wear", "heal") as process:

@@ -288,3 +288,6 @@ class SyncedRedis(Redis):
     def start(self) -> None:
         need_current("redis-server")
         super().start()
+
+    def measure(self, keys: int, time_ms: int) -> dict[str, float | None]:
+        return {**super().measure(keys, time_ms), "put": None}  # Its plain put is not synced.
