@@ -185,6 +185,28 @@ static bool burst_passes_a_shared_line(struct story *story)
     return story_have(world, OWNER, NODES - 1) == 7;
 }
 
+/* The hub's line could carry the records of all members for all spokes in half a minute. */
+static bool spokes_meet_behind_a_narrow_hub(struct story *story)
+{
+    enum { NODES = 64 };
+    struct world *world = story_begin_with(story, NODES, &(struct world_options){.stopped = true});
+
+    virtual_network_set_access(
+        world_network(world), OWNER,
+        &(struct virtual_access){.up = 16000, .queue_ms = 200, .latency_ms = 20});
+    for (unsigned i = 0; i < NODES; i++) {
+        for (unsigned j = OTHER; j < i; j++)
+            story_unlink(world, i, j);
+        world_configure(world, i, i == OWNER ? "" : "join = n1\n");
+        world_start(world, i);
+    }
+    world_run(world, STORY_MINUTE_MS);
+    assert_true(world_publish(world, OTHER, "x", 1));
+    world_run(world, 4 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(world_is_sound(world));
+    return world_agrees(world);
+}
+
 static bool moved_nodes_have_met(struct world *world)
 {
     const struct peers *peers = &world_gossip(world, OTHER)->node->peers;
@@ -237,6 +259,7 @@ int main(int argc, char **argv)
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
         {"burst_passes_a_shared_line", burst_passes_a_shared_line},
+        {"spokes_meet_behind_a_narrow_hub", spokes_meet_behind_a_narrow_hub},
         {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
     };
 
