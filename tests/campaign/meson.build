@@ -59,7 +59,9 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'all_full_without_receipts': ['--small-disks', '--swarm', '850500339623'],
                        'pieces_are_lost': ['--joint', '--swarm', '560280453709'],
                        'disk_fills_slowly': ['--access', '--swarm', '765370203521'],
-                       'values_along_a_line': ['--layouts', '--swarm', '368750411105']}
+                       'values_along_a_line': ['--layouts', '--swarm', '368750411105'],
+                       'last_holder_is_evicted': ['--layouts', '--swarm', '497889946617'],
+                       'guest_has_heard_a_copy': ['--joint', '--swarm', '357902556168']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 

@@ -165,7 +165,7 @@ static bool has_left(const struct checker *checker, unsigned number, const uint8
     return false;
 }
 
-static bool is_evicted(struct checker *checker, const struct gossip_identity *identity)
+bool checker_is_evicted(struct checker *checker, const struct gossip_identity *identity)
 {
     unsigned *hint = &checker->eviction_hints[hint_of(identity->key)];
 
@@ -183,8 +183,8 @@ bool checker_is_abandoned(struct checker *checker, unsigned number,
     const struct history_author *author = &checker->history.authors[event->author];
     const struct gossip_identity *owner = checker->nodes[author->node].identity;
 
-    return (author->evicted != 0 && event->seq >= author->evicted) || is_evicted(checker, owner) ||
-           has_left(checker, number, owner->key);
+    return (author->evicted != 0 && event->seq >= author->evicted) ||
+           checker_is_evicted(checker, owner) || has_left(checker, number, owner->key);
 }
 
 void checker_rebooted(struct checker *checker, unsigned number)
@@ -205,7 +205,8 @@ void checker_check_guard(struct checker *checker, unsigned number, uint32_t take
         const struct node_record *other = &checker->nodes[i];
 
         if (other->identity == NULL || other->identity == node->identity || other->is_away ||
-            !event_set_has(&other->delivered, taken) || is_evicted(checker, other->identity) ||
+            !event_set_has(&other->delivered, taken) ||
+            checker_is_evicted(checker, other->identity) ||
             has_left(checker, number, other->identity->key))
             continue;
         if (pair_of(checker, number, i)->was_member) {
@@ -315,7 +316,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
             continue;
         if (may_believe(checker, number, i, event)) {
             is_held = true;
-        } else if (!is_evicted(checker, member->identity)) {
+        } else if (!checker_is_evicted(checker, member->identity)) {
             is_alone = false;
             are_absent = are_absent && pair->present_ms <= checker->nodes[number].running_ms;
             if (!checker->is_forced && !checker->is_jammed &&
