@@ -174,8 +174,10 @@ void checker_renewed(struct checker *checker, const uint8_t *secret);
  * takes a floor. */
 void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed, bool is_turning);
 
-/* Whether the node that makes the next commit or refusal has no room. */
+/* Whether the node that makes the next commit or refusal has no room; and whether node is not
+ * ready. */
 void checker_set_full(struct checker *checker, bool is_full);
+void checker_set_lacking(struct checker *checker, unsigned node, bool lacks_values);
 
 /* Whether the node's process must export all events that a floor removes; and that it has written
  * an export. */

@@ -32,6 +32,7 @@ int world_read_during_sync(void *context, int (*sync)(void *file), void *file)
         return sync(file);
     /* The checker learns of the batch only after the save. An error of the disk fails that too. */
     query.key = world_key((unsigned)(node->saves % world->options.keys), key);
+    world_tell_readiness(node);
     if (gossip_values_open(node->gossip, &query, &values) >= 0)
         (void)checker_read_values(world->checker, node->number, &query, values);
     gossip_values_close(values);

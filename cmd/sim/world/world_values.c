@@ -37,8 +37,10 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     if (!world_can_read(node))
         return false;
     error = gossip_values_open(node->gossip, query, &values);
-    if (error >= 0 && world_checker_of(node) != NULL)
+    if (error >= 0 && world_checker_of(node) != NULL) {
+        world_tell_readiness(node);
         error = checker_read_values(world->checker, number, query, values);
+    }
     if (error >= 0 && ret_context != NULL)
         *ret_context = room_string(gossip_values_context(values));
     gossip_values_close(values);
