@@ -16,7 +16,7 @@ static void check_peer(const struct peer *peer)
     uint32_t version = peer->holdings.version;
     bool is_before_3 = version != 0 && version < GOSSIP_VERSION_NUMBER(0, 3, 0);
     bool is_before_4 = version != 0 && version < GOSSIP_VERSION_NUMBER(0, 4, 0);
-    bool ignores_us = !peer->acks && peer->reporter.unanswered >= 12;
+    bool ignores_us = !peer->acks && !peer->searches && peer->reporter.unanswered >= 12;
 
     assert_int_equal(peer_can(peer, CAN_ACK), !is_before_3);
     assert_int_equal(peer_can(peer, CAN_READ_SIGNED_ARCHIVES), !is_before_3);
