@@ -61,7 +61,15 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'disk_fills_slowly': ['--access', '--swarm', '765370203521'],
                        'values_along_a_line': ['--layouts', '--swarm', '368750411105'],
                        'last_holder_is_evicted': ['--layouts', '--swarm', '497889946617'],
-                       'guest_has_heard_a_copy': ['--joint', '--swarm', '357902556168']}
+                       'guest_has_heard_a_copy': ['--joint', '--swarm', '357902556168'],
+                       'learns_late_that_it_has_left': ['--joint', '--swarm', '143433934177']}
+  test(name, simulate, suite: 'campaign', timeout: 300, args: words)
+endforeach
+
+# These have found faults of the product.
+foreach name, words : {'log_after_an_overdraft': ['--small-disks', '258136435005'],
+                       'reports_after_their_loss': ['--swarm', '--joint', '--nodes', '3', '--until',
+                         '1000000', '--calm', '--alone', '--keep', '119,154-155', '695137290969']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 

@@ -131,6 +131,26 @@ static void end_crowded(struct story *story)
     end_in_step(story);
 }
 
+/* The end of an overdraft lowers the store's limit in the same way. */
+STORY(idle_node_cuts_a_log_that_no_longer_fits, .stores = ON_SQLITE, .seeds = 1)
+{
+    struct world *world = begin(story, 2, CROWDED_LIMIT);
+    uint64_t files;
+
+    for (unsigned i = 0; i < 300; i++)
+        story_tells(world, 0, "small");
+    world_run(world, STORY_MINUTE_MS);
+    files = room_of(world, 0).files;
+    assert_true(files > room_of(world, 0).used + 2 * MIB);
+    world_set_other_files(world, 0, CROWDED_LIMIT - files);
+    world_run(world, STORY_MINUTE_MS);
+    assert_in_range(room_of(world, 0).files, CROWDED_LIMIT - MIB / 8, CROWDED_LIMIT);
+    world_set_other_files(world, 0, CROWDED_LIMIT - 2 * MIB);
+    world_run(world, STORY_MINUTE_MS);
+    assert_in_range(room_of(world, 0).files, 0, CROWDED_LIMIT);
+    story_end(story);
+}
+
 STORY(crowded_replica_follows_its_peer, .stores = ON_SQLITE, .seeds = 1)
 {
     enum { WRITES = 100 };
