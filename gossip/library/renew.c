@@ -31,7 +31,7 @@ int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_si
     /* A member that has sent a receipt is new enough to understand renewals. */
     if (!holdings_takes_part(peer) || peer->holdings.has_receipt)
         return GOSSIP_OK;
-    if (peer->holdings.seems_old)
+    if (holdings_knows_no_receipts(peer))
         return GOSSIP_ERR_OLD;
     return trusts_silent && peer->state != GOSSIP_PEER_ALIVE ? GOSSIP_OK : GOSSIP_ERR_NOT_FOUND;
 }
