@@ -97,12 +97,13 @@ static bool has_answered(const struct peer *peer)
     return peer->answers > 0 || peer->in_step;
 }
 
-/* A node need not wait for a peer whose events do not come, and a swarm can lose all their pieces.
+/* A node need not wait for a peer whose events do not come, and a swarm can lose all their pieces
+ * or acks.
  */
 static bool is_kept_stuck(const struct campaign *campaign, const struct gossip_node *node,
                           const struct peer *peer)
 {
-    return campaign->coverage.lost_by_kind > 0 &&
+    return (campaign->kinds_met & (1U << MESSAGE_PIECE | 1U << MESSAGE_ACK)) != 0 &&
            lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK;
 }
 

@@ -38,6 +38,7 @@ struct campaign {
     struct campaign_node *nodes;
     struct layout layout;
     struct world_wrongs wrongs;
+    uint32_t kinds_met;   /* As bits: the kinds of which a swarm has lost a message. */
     uint32_t *lost_kinds; /* As bits, by sender and receiver; NULL: no link has lost any. */
     uint64_t published;   /* Publications that nodes have accepted. */
     uint64_t published_bytes;

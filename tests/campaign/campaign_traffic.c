@@ -60,7 +60,7 @@ void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, u
 }
 
 /* The checker has just opened this box, so it knows the key. */
-static bool is_of_lost_kind(const struct campaign *campaign, unsigned from, unsigned to,
+static bool is_of_lost_kind(struct campaign *campaign, unsigned from, unsigned to,
                             const struct gossip_datagram *datagram)
 {
     const struct checker *checker = campaign->world->checker;
@@ -71,11 +71,14 @@ static bool is_of_lost_kind(const struct campaign *campaign, unsigned from, unsi
     uint8_t plain[GOSSIP_PLAIN_MAX];
     enum datagram_kind kind;
 
-    return pair != NULL && pair->is_fit &&
-           datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
-           kind == DATAGRAM_BOX &&
-           box_open(checker->crypto, pair->key, datagram->data, datagram->size, plain) > 0 &&
-           plain[0] < MESSAGE_KINDS && (kinds >> plain[0] & 1) != 0;
+    if (pair == NULL || !pair->is_fit ||
+        datagram_kind(datagram->data, datagram->size, &kind) != GOSSIP_DATAGRAM_ACCEPTED ||
+        kind != DATAGRAM_BOX ||
+        box_open(checker->crypto, pair->key, datagram->data, datagram->size, plain) == 0 ||
+        plain[0] >= MESSAGE_KINDS || (kinds >> plain[0] & 1) == 0)
+        return false;
+    campaign->kinds_met |= 1U << plain[0];
+    return true;
 }
 
 bool traffic_pass(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)

@@ -62,7 +62,8 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'values_along_a_line': ['--layouts', '--swarm', '368750411105'],
                        'last_holder_is_evicted': ['--layouts', '--swarm', '497889946617'],
                        'guest_has_heard_a_copy': ['--joint', '--swarm', '357902556168'],
-                       'learns_late_that_it_has_left': ['--joint', '--swarm', '143433934177']}
+                       'learns_late_that_it_has_left': ['--joint', '--swarm', '143433934177'],
+                       'absent_between_runs': ['--small-disks', '--swarm', '231620292127']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 
