@@ -2,6 +2,7 @@
 campaign_sources = files(
   'campaign.c',
   'campaign_access.c',
+  'campaign_coverage.c',
   'campaign_health.c',
   'campaign_lasting.c',
   'campaign_limits.c',
