@@ -64,7 +64,8 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'last_holder_is_evicted': ['--layouts', '--swarm', '497889946617'],
                        'guest_has_heard_a_copy': ['--joint', '--swarm', '357902556168'],
                        'learns_late_that_it_has_left': ['--joint', '--swarm', '143433934177'],
-                       'absent_between_runs': ['--small-disks', '--swarm', '231620292127']}
+                       'absent_between_runs': ['--small-disks', '--swarm', '231620292127'],
+                       'liar_confirms_a_branch': ['--joint', '--limited', '--swarm', '329379301899']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 

@@ -68,7 +68,7 @@ enum checker_excuse {
     EXCUSE_HASH,       /* A fork went unnoticed where a hash was pruned. */
     EXCUSE_SPLIT,      /* A fork reached others and was pruned: a write is lost or a value back, */
     EXCUSE_APART,      /* or nodes stay apart. */
-    EXCUSE_LIAR,       /* The rogue has left a value out of a floor, or forked its own past. */
+    EXCUSE_LIAR,       /* The rogue has forked, or has lied in a floor or a receipt. */
     EXCUSE_DAMAGED,    /* A value is missing that a recovery has reported as lost. */
     EXCUSE_LIMITED,    /* A node is ready without what a limited peer has. */
     EXCUSES,

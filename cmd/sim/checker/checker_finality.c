@@ -262,18 +262,22 @@ static enum checker_excuse why_gone(const struct ending *ending, uint32_t origin
     return excuse;
 }
 
-/* Whether a branch of a split has written this key. */
-static bool is_split_key(const struct checker *checker, const char *key)
+/* Why the fork of an author that has written this key was not mended. */
+static enum checker_excuse why_unmended(const struct checker *checker, const char *key)
 {
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
         const struct history_event *event = event_at(checker, i);
-        uint64_t fork = checker->history.authors[event->author].fork;
+        const struct history_author *author = &checker->history.authors[event->author];
 
-        if (fork != 0 && event->seq >= fork && history_has_key(event, key) &&
-            !checker->nodes[event->node].is_liar && checker_is_split(checker, event->author))
-            return true;
+        if (author->fork == 0 || event->seq < author->fork || !history_has_key(event, key) ||
+            checker->nodes[event->node].is_liar)
+            continue;
+        if (checker_is_split(checker, event->author))
+            return EXCUSE_SPLIT;
+        if (author->is_unmended)
+            return EXCUSE_LIAR;
     }
-    return false;
+    return EXCUSES;
 }
 
 static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
@@ -327,8 +331,8 @@ static void judge(const struct ending *ending, unsigned number, enum checker_exc
     struct checker *checker = ending->checker;
     char texts[2][HISTORY_TEXT_MAX];
 
-    if (excuse == EXCUSES && is_split_key(checker, event_at(checker, put)->key))
-        excuse = EXCUSE_SPLIT;
+    if (excuse == EXCUSES)
+        excuse = why_unmended(checker, event_at(checker, put)->key);
     if (excuse != EXCUSES)
         checker->stats.excuses[excuse] = true;
     else if (write == HISTORY_NONE)
