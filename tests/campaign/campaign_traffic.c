@@ -29,23 +29,37 @@ bool traffic_has_way(const struct campaign *campaign, unsigned from, unsigned to
            !virtual_network_link(world->network, from, to).is_cut;
 }
 
+/* How many exchanges a node may begin in ms. In a swarm it can have shorter rounds than the rest.
+ */
+static uint64_t exchanges_of(const struct world *world, unsigned node, uint64_t ms)
+{
+    const struct gossip *gossip = world->nodes[node].gossip;
+    uint64_t period_ms = world->options.period_ms > 0 ? world->options.period_ms : SECOND_MS;
+    uint64_t usual = ms / period_ms * (world->options.fanout + 1);
+
+    if (gossip == NULL || gossip->node == NULL)
+        return usual;
+    return most(usual, ms / gossip->node->options.period_ms * (gossip->node->options.fanout + 1));
+}
+
 static void judge_sum(const struct campaign *campaign)
 {
     const struct world *world = campaign->world;
     const struct history *history = &world->checker->history;
     uint64_t calm_ms = world->now_ms - campaign->calm_ms;
-    uint64_t period_ms = world->options.period_ms > 0 ? world->options.period_ms : SECOND_MS;
-    uint64_t allowed = calm_ms / period_ms * (world->options.fanout + 1) * EXCHANGE_DATAGRAMS +
-                       world->count * MEETING_DATAGRAMS;
+    uint64_t allowed = world->count * MEETING_DATAGRAMS;
 
     for (size_t i = 0; i < history->event_count; i++)
         allowed += (1 + history->events[i].size / 1000) * EVENT_DATAGRAMS;
-    if (campaign->calm_sent > allowed * world->count)
+    allowed *= world->count;
+    for (unsigned i = 0; i < world->count; i++)
+        allowed += exchanges_of(world, i, calm_ms) * EXCHANGE_DATAGRAMS;
+    if (campaign->calm_sent > allowed)
         checker_report(world->checker, INVARIANT_TRAFFIC,
                        "in %" PRIu64 " s after the faults %u nodes sent %" PRIu64
                        " datagrams for %zu events; %" PRIu64 " are allowed",
                        calm_ms / SECOND_MS, world->count, campaign->calm_sent, history->event_count,
-                       allowed * world->count);
+                       allowed);
 }
 
 void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, uint32_t kinds)
