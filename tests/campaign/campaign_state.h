@@ -143,6 +143,10 @@ bool traffic_pass(void *context, unsigned from, unsigned to,
                   const struct gossip_datagram *datagram);
 void traffic_require_idle(struct campaign *campaign);
 
+/* For a tap: the enum message_kind of a datagram between two nodes; 0 if it has none. */
+unsigned traffic_message_kind(const struct checker *checker, unsigned from, unsigned to,
+                              const struct gossip_datagram *datagram);
+
 /* ACTION_LOSE_KINDS. It ends with the faults. */
 void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, uint32_t kinds);
 

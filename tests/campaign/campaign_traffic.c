@@ -74,24 +74,33 @@ void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, u
 }
 
 /* The checker has just opened this box, so it knows the key. */
-static bool is_of_lost_kind(struct campaign *campaign, unsigned from, unsigned to,
-                            const struct gossip_datagram *datagram)
+unsigned traffic_message_kind(const struct checker *checker, unsigned from, unsigned to,
+                              const struct gossip_datagram *datagram)
 {
-    const struct checker *checker = campaign->world->checker;
-    uint32_t kinds = campaign->lost_kinds == NULL || campaign->is_calm
-                         ? 0
-                         : campaign->lost_kinds[from * campaign->world->options.nodes_max + to];
-    const struct pair *pair = kinds != 0 ? &checker->pairs[from * checker->node_max + to] : NULL;
+    const struct pair *pair = &checker->pairs[from * checker->node_max + to];
     uint8_t plain[GOSSIP_PLAIN_MAX];
     enum datagram_kind kind;
 
-    if (pair == NULL || !pair->is_fit ||
+    if (!pair->is_fit ||
         datagram_kind(datagram->data, datagram->size, &kind) != GOSSIP_DATAGRAM_ACCEPTED ||
         kind != DATAGRAM_BOX ||
-        box_open(checker->crypto, pair->key, datagram->data, datagram->size, plain) == 0 ||
-        plain[0] >= MESSAGE_KINDS || (kinds >> plain[0] & 1) == 0)
+        box_open(checker->crypto, pair->key, datagram->data, datagram->size, plain) == 0)
+        return 0;
+    return plain[0] < MESSAGE_KINDS ? plain[0] : 0;
+}
+
+static bool is_of_lost_kind(struct campaign *campaign, unsigned from, unsigned to,
+                            const struct gossip_datagram *datagram)
+{
+    uint32_t kinds = campaign->lost_kinds == NULL || campaign->is_calm
+                         ? 0
+                         : campaign->lost_kinds[from * campaign->world->options.nodes_max + to];
+    unsigned kind =
+        kinds != 0 ? traffic_message_kind(campaign->world->checker, from, to, datagram) : 0;
+
+    if (kind == 0 || (kinds >> kind & 1) == 0)
         return false;
-    campaign->kinds_met |= 1U << plain[0];
+    campaign->kinds_met |= 1U << kind;
     return true;
 }
 

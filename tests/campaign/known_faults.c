@@ -18,7 +18,9 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
+#include "gossip/members/absence.h"
 #include "gossip/retention.h"
+#include "tests/campaign/campaign_state.h"
 #include "tests/campaign/rogue.h"
 #include "tests/campaign/site.h"
 
@@ -247,6 +249,68 @@ static bool moved_nodes_meet_among_lapses(struct story *story)
     return true;
 }
 
+static bool lose_reports(void *context, unsigned from, unsigned to,
+                         const struct gossip_datagram *datagram)
+{
+    return traffic_message_kind(world_checker(context), from, to, datagram) == MESSAGE_REPORT;
+}
+
+static bool is_far_member_absent(struct world *world)
+{
+    const struct gossip_node *node = world_gossip(world, OWNER)->node;
+    uint32_t far = peers_find_key(&node->peers, world_identity(world, THIRD)->key);
+
+    return absence_is_over_limit(node, node->peers.items[far]);
+}
+
+static bool is_far_member_back(struct world *world)
+{
+    return !is_far_member_absent(world);
+}
+
+static bool far_member_is_back_after_lost_reports(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){.stopped = true});
+
+    story_unlink(world, OWNER, THIRD);
+    for (unsigned i = 0; i < 3; i++) {
+        world_configure(world, i,
+                        i == OTHER ? "keep = 1\nabsent-after = 1m\n"
+                                   : "keep = 1\nabsent-after = 1m\njoin = n2\n");
+        world_start(world, i);
+    }
+    story_await(world, OWNER, THIRD, story_tells(world, THIRD, "far"));
+    world_run(world, STORY_HOUR_MS);
+    assert_false(is_far_member_absent(world));
+    world_set_tap(world, lose_reports, world);
+    assert_true(world_run_until(world, is_far_member_absent, STORY_HOUR_MS));
+    world_run(world, 20 * (uint64_t)STORY_MINUTE_MS); /* The questions get rare. */
+    assert_true(is_far_member_absent(world));
+    world_set_tap(world, NULL, NULL);
+    return world_run_until(world, is_far_member_back, 5 * (uint64_t)STORY_MINUTE_MS);
+}
+
+static bool eviction_on_a_new_branch_ends_in_step(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){.stopped = true});
+
+    for (unsigned i = 0; i < 3; i++) {
+        world_configure(world, i, i == THIRD ? "keep = 1\n" : "");
+        world_start(world, i);
+    }
+    story_tells(world, OWNER, "common");
+    story_meet(world);
+    story_back_up(world, OWNER);
+    write_and_await_pruning(world, 6, "forgotten", THIRD);
+    story_set_back(world, OWNER);
+    story_tells(world, OWNER, "forks");
+    assert_true(world_evict_by(world, OWNER, OWNER));
+    world_tell_evictions(world);
+    world_heal(world);
+    world_run(world, STORY_MINUTE_MS);
+    return world_run_until(world, world_in_step, STORY_HOUR_MS);
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -261,6 +325,8 @@ int main(int argc, char **argv)
         {"burst_passes_a_shared_line", burst_passes_a_shared_line},
         {"spokes_meet_behind_a_narrow_hub", spokes_meet_behind_a_narrow_hub},
         {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
+        {"far_member_is_back_after_lost_reports", far_member_is_back_after_lost_reports},
+        {"eviction_on_a_new_branch_ends_in_step", eviction_on_a_new_branch_ends_in_step},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {
