@@ -250,6 +250,47 @@ STORY(crowded_replica_keeps_its_history_if_its_values_do_not_fit, .stores = ON_S
     end_crowded(story);
 }
 
+/* One batch of n1: so many new values, and then events without a key. Each value will need the
+ * links of all later events of its batch. */
+static void write_batch(struct world *world, unsigned values, unsigned events)
+{
+    for (unsigned i = 0; i < values + events; i++) {
+        char key[32];
+
+        snprintf(key, sizeof(key), "k%u.%u", (unsigned)story_have(world, 0, 0), i);
+        assert_true(world_publish_with(
+            world, 0,
+            &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                         .key = i < values ? key : NULL,
+                                         .data = filler,
+                                         .data_size = 20}));
+    }
+    world_run(world, 100);
+    assert_int_equal(world_asked(world, 0), 0);
+}
+
+/* The oldest values need many links, and say nothing about those of a later load. */
+STORY(crowded_replica_counts_the_links_before_it_prunes, .stores = ON_SQLITE, .seeds = 1,
+      .is_dear = true)
+{
+    for (unsigned links_fit = 0; links_fit < 2; links_fit++) {
+        struct world *world = begin(story, 2, CROWDED_LIMIT);
+
+        for (unsigned i = 0; i < (links_fit ? 40 : 150); i++)
+            write_batch(world, 1, 63);
+        for (unsigned i = 0; i < 4 * links_fit; i++)
+            write_batch(world, 64, 0);
+        write_events(world, MIB);
+        story_meet(world);
+        world_set_other_files(world, REPLICA, (uint64_t)CROWDED_LIMIT / 100 * 93);
+        world_run(world, 2 * STORY_MINUTE_MS);
+        assert_int_equal(try_write(world, 0, "k0", 0), GOSSIP_OK);
+        assert_int_equal(world_run_until(world, world_agrees, 2 * STORY_MINUTE_MS), links_fit);
+        assert_int_equal(room_of(world, REPLICA).pruned > 0, links_fit);
+        end_crowded(story);
+    }
+}
+
 STORY(restored_writer_rejoins, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 2, 4 * MIB);
