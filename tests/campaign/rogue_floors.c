@@ -36,6 +36,8 @@ bool rogue_confirm(struct rogue *rogue, unsigned number)
         if (digest_shows(author))
             receipt.size += digest_entry_write(node->crypto, bytes, author, bytes + receipt.size);
     }
+    if (rogue->world->checker != NULL)
+        checker_note_false_receipt(rogue->world->checker, number);
     rogue_say(rogue, number, MESSAGE_RECEIPT, bytes, receipt.size);
     return true;
 }

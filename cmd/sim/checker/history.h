@@ -37,14 +37,15 @@ struct history_author {
     uint32_t *events; /* Number of the first content of event seq, at seq - 1. */
     size_t count;
     size_t capacity;
-    uint64_t fork;    /* The least seq that has two contents; 0: there is none. */
-    uint64_t evicted; /* From which seq on an eviction ends it; 0: none does. */
-    uint64_t named;   /* The greatest seq that the clock of any event names as a cause. */
-    bool is_proven;   /* A node has cut it at a dot with two contents. */
-    bool is_unmended; /* A liar may have kept its owner from mending a pruned fork. */
-    bool is_opened;   /* Its node wrote as another author before: its first event opens it. */
-    bool is_lossy;    /* A disk of its node was set back, or is away: of its events some may be with
-                       * nobody. */
+    uint64_t fork;          /* The least seq that has two contents; 0: there is none. */
+    uint64_t evicted;       /* From which seq on an eviction ends it; 0: none does. */
+    uint64_t named;         /* The greatest seq that the clock of any event names as a cause. */
+    bool is_proven;         /* A node has cut it at a dot with two contents. */
+    bool has_false_receipt; /* The rogue has confirmed a branch of its fork to its owner. */
+    bool is_unmended;       /* Nodes have stayed apart after that. */
+    bool is_opened;         /* Its node wrote as another author before: its first event opens it. */
+    bool is_lossy; /* A disk of its node was set back, or is away: of its events some may be with
+                    * nobody. */
 };
 
 struct history_event {
