@@ -250,18 +250,18 @@ STORY(crowded_replica_keeps_its_history_if_its_values_do_not_fit, .stores = ON_S
     end_crowded(story);
 }
 
-/* One batch of n1: so many new values, and then events without a key. Each value will need the
- * links of all later events of its batch. */
-static void write_batch(struct world *world, unsigned values, unsigned events)
+/* One run of n1, in which every so many events one is a new value. Each value will need the links
+ * of all later events of the run. */
+static void write_run(struct world *world, unsigned every)
 {
-    for (unsigned i = 0; i < values + events; i++) {
+    for (unsigned i = 0; i < 64; i++) {
         char key[32];
 
         snprintf(key, sizeof(key), "k%u.%u", (unsigned)story_have(world, 0, 0), i);
         assert_true(world_publish_with(
             world, 0,
             &(struct gossip_publication){.size = sizeof(struct gossip_publication),
-                                         .key = i < values ? key : NULL,
+                                         .key = i % every == 0 ? key : NULL,
                                          .data = filler,
                                          .data_size = 20}));
     }
@@ -269,24 +269,32 @@ static void write_batch(struct world *world, unsigned values, unsigned events)
     assert_int_equal(world_asked(world, 0), 0);
 }
 
-/* The oldest values need many links, and say nothing about those of a later load. */
 STORY(crowded_replica_counts_the_links_before_it_prunes, .stores = ON_SQLITE, .seeds = 1,
       .is_dear = true)
 {
-    for (unsigned links_fit = 0; links_fit < 2; links_fit++) {
+    static const struct {
+        unsigned runs;
+        unsigned every;
+        unsigned loaded; /* Later runs that have only values, and so need few links for each. */
+        bool fits;
+    } cases[] = {{150, 64, 0, false}, {75, 16, 0, false}, {40, 64, 4, true}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         struct world *world = begin(story, 2, CROWDED_LIMIT);
 
-        for (unsigned i = 0; i < (links_fit ? 40 : 150); i++)
-            write_batch(world, 1, 63);
-        for (unsigned i = 0; i < 4 * links_fit; i++)
-            write_batch(world, 64, 0);
+        for (unsigned run = 0; run < cases[i].runs + cases[i].loaded; run++)
+            write_run(world, run < cases[i].runs ? cases[i].every : 1);
         write_events(world, MIB);
         story_meet(world);
         world_set_other_files(world, REPLICA, (uint64_t)CROWDED_LIMIT / 100 * 93);
         world_run(world, 2 * STORY_MINUTE_MS);
+        /* Only a node that cannot follow pays for the count. */
+        assert_int_equal(world_gossip(world, REPLICA)->room.quota.links.version, 0);
         assert_int_equal(try_write(world, 0, "k0", 0), GOSSIP_OK);
-        assert_int_equal(world_run_until(world, world_agrees, 2 * STORY_MINUTE_MS), links_fit);
-        assert_int_equal(room_of(world, REPLICA).pruned > 0, links_fit);
+        assert_int_equal(world_run_until(world, world_agrees, 2 * STORY_MINUTE_MS), cases[i].fits);
+        assert_int_equal(room_of(world, REPLICA).pruned > 0, cases[i].fits);
+        if (!cases[i].fits)
+            expect_status(world, REPLICA, "pruning would not help");
         end_crowded(story);
     }
 }

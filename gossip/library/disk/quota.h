@@ -61,8 +61,9 @@ struct quota {
      * slices may then exceed the limit, because the oldest events may be values. */
     bool prunes_to_follow;
     struct live_size live_size;
-    uint64_t wanted;    /* Extra room to keep free, because a large save did not fit. */
-    uint64_t wanted_ms; /* When to forget wanted. */
+    struct link_count links; /* Counted only when the node is about to prune in order to follow. */
+    uint64_t wanted;         /* Extra room to keep free, because a large save did not fit. */
+    uint64_t wanted_ms;      /* When to forget wanted. */
 
     /* Early pruning. */
     bool is_quick;                 /* The store fills within an hour. */
