@@ -139,10 +139,12 @@ GUARD(compaction_finishs_only_if_nothing_has_changed)
 /* The last event of a plan need not be its youngest, because writers' clocks differ. */
 GUARD(compaction_keeps_what_a_corrected_clock_has_made_young)
 {
-    enum { STILL_OLD, YOUNG, FROM_THE_FUTURE, ANY_AGE, CASES };
+    enum { STILL_OLD, YOUNG, FROM_THE_FUTURE, FUTURE_HAS_COME, ANY_AGE, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        uint64_t ahead_ms = why == FROM_THE_FUTURE ? STORY_HOUR_MS : 10 * STORY_SECOND_MS;
+        bool is_future = why == FROM_THE_FUTURE || why == FUTURE_HAS_COME;
+        bool is_young = why == YOUNG || why == FUTURE_HAS_COME;
+        uint64_t ahead_ms = is_future ? STORY_HOUR_MS : 10 * STORY_SECOND_MS;
         struct gossip_pruned pruned;
 
         halt(2);
@@ -162,11 +164,12 @@ GUARD(compaction_keeps_what_a_corrected_clock_has_made_young)
         while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_READY)
             assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
         n1->wall_ms -= why == ANY_AGE ? STORY_MINUTE_MS : 5 * STORY_SECOND_MS + (why == YOUNG);
+        n1->wall_ms += why == FUTURE_HAS_COME ? STORY_HOUR_MS - 25 * STORY_SECOND_MS : 0;
         pruned = slice();
-        assert_int_equal(pruned.events > KEYS, why != YOUNG);
+        assert_int_equal(pruned.events > KEYS, !is_young);
         while (pruned.kept == GOSSIP_KEPT_FOR_NOW)
             pruned = slice();
-        assert_int_equal(floor_now(), BEFORE + (why == YOUNG ? PUTS / 2 : PUTS - KEYS));
+        assert_int_equal(floor_now(), BEFORE + (is_young ? PUTS / 2 : PUTS - KEYS));
     }
 }
 
