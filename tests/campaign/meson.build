@@ -66,7 +66,8 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'learns_late_that_it_has_left': ['--joint', '--swarm', '143433934177'],
                        'absent_between_runs': ['--small-disks', '--swarm', '231620292127'],
                        'liar_confirms_a_branch': ['--joint', '--limited', '--swarm', '329379301899'],
-                       'one_node_has_short_rounds': ['--joint', '--swarm', '563207879180']}
+                       'one_node_has_short_rounds': ['--joint', '--swarm', '563207879180'],
+                       'stranger_has_a_later_branch': ['--restorable', '--swarm', '593977253198']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
 

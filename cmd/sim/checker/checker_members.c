@@ -194,6 +194,15 @@ void checker_rebooted(struct checker *checker, unsigned number)
         pair_of(checker, number, i)->was_member = pair_of(checker, number, i)->is_member;
 }
 
+/* Whether node has had this event, or a later content of its dot. */
+static bool has_had_dot(const struct checker *checker, const struct node_record *node,
+                        uint32_t event)
+{
+    while (event != HISTORY_NONE && !event_set_has(&node->delivered, event))
+        event = checker->history.events[event].other;
+    return event != HISTORY_NONE;
+}
+
 void checker_check_guard(struct checker *checker, unsigned number, uint32_t taken)
 {
     struct node_record *node = &checker->nodes[number];
@@ -205,8 +214,7 @@ void checker_check_guard(struct checker *checker, unsigned number, uint32_t take
         const struct node_record *other = &checker->nodes[i];
 
         if (other->identity == NULL || other->identity == node->identity || other->is_away ||
-            !event_set_has(&other->delivered, taken) ||
-            checker_is_evicted(checker, other->identity) ||
+            !has_had_dot(checker, other, taken) || checker_is_evicted(checker, other->identity) ||
             has_left(checker, number, other->identity->key))
             continue;
         if (pair_of(checker, number, i)->was_member) {
