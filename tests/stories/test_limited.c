@@ -163,6 +163,64 @@ STORY(floor_only_by_order, .seeds = 1)
 }
 
 /* It stays alive, and never says what it has. */
+static void prune_all(struct world *world, unsigned node)
+{
+    struct gossip_pruned pruned;
+
+    world_ask_members(world, node);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(
+        world_prune(world, node,
+                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
+        GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
+}
+
+/* The office has pruned another event under the dot of that value. It never compares its values
+ * with those of the shop, so only the floor can bring the value back. */
+STORY(restored_office_takes_a_value_of_its_old_branch, .stores = ON_SQLITE, .seeds = 2)
+{
+    struct world *world = story_begin_with(
+        story, 3, &(struct world_options){.stopped = true, .absent_ms = 10 * STORY_MINUTE_MS});
+
+    world_limit(world, SHOP, &shop);
+    world_limit(world, OTHER, &shop);
+    for (unsigned i = 0; i < 3; i++)
+        world_start(world, i);
+    story_tells(world, OFFICE, "common");
+    story_meet(world);
+    story_back_up(world, OFFICE);
+    world_stop(world, OTHER);
+    story_tells(world, OFFICE, "forgotten");
+    story_puts(world, OFFICE, "on");
+    story_await(world, SHOP, OFFICE, story_tells(world, OFFICE, "last"));
+    world_run(world, STORY_HOUR_MS);
+    prune_all(world, SHOP);
+    story_set_back(world, OFFICE);
+    story_link(world, OFFICE, OTHER);
+    world_start(world, OTHER);
+    assert_int_equal(
+        world_tell_with(world, OFFICE,
+                        &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                     .key = "other",
+                                                     .data = "x",
+                                                     .data_size = 1}),
+        GOSSIP_OK);
+    story_tells(world, OFFICE, "anew");
+    world_run(world, STORY_HOUR_MS);
+    prune_all(world, OFFICE);
+    world_heal(world);
+    world_run(world, 10 * STORY_MINUTE_MS);
+    assert_int_equal(
+        gossip_take_floor(world_gossip(world, OFFICE), world_identity(world, SHOP)->key),
+        GOSSIP_OK);
+    world_wake(world, &world->nodes[OFFICE]);
+    assert_true(world_run_until(world, world_in_step, 10 * STORY_MINUTE_MS));
+    assert_string_equal(story_values(world, OFFICE), "on");
+    assert_true(world_values_agree(world));
+    story_end(story);
+}
+
 STORY(liar_keeps_nobody_unready, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
