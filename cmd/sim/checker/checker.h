@@ -265,7 +265,7 @@ void checker_resumed(struct checker *checker, unsigned number, uint64_t time_ms)
 /* The rogue has left the value with this dot out of a floor. */
 void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
 
-/* The rogue has told node that it has node's events. */
+/* The rogue has claimed to have the events of this node. */
 void checker_note_false_receipt(struct checker *checker, unsigned node);
 
 /* Checks who has left and who has the newest events, as the node shows it. */

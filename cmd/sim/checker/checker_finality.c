@@ -262,7 +262,7 @@ static enum checker_excuse why_gone(const struct ending *ending, uint32_t origin
     return excuse;
 }
 
-/* Why the fork of an author that has written this key was not mended. */
+/* The excuse, if this key was written in a fork that could not be mended. */
 static enum checker_excuse why_unmended(const struct checker *checker, const char *key)
 {
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
