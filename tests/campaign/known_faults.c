@@ -23,6 +23,7 @@
 #include "tests/campaign/campaign_state.h"
 #include "tests/campaign/rogue.h"
 #include "tests/campaign/site.h"
+#include "tests/support/story_branches.h"
 
 enum { OWNER, OTHER, THIRD };
 
@@ -311,6 +312,16 @@ static bool eviction_on_a_new_branch_ends_in_step(struct story *story)
     return world_run_until(world, world_in_step, STORY_HOUR_MS);
 }
 
+static bool pruned_delete_outlasts_an_old_branch(struct story *story)
+{
+    struct world *world = story_prune_two_branches(story);
+
+    story_puts(world, BRANCHES_WRITER, NULL);
+    story_take_floor_of_shop(world);
+    assert_string_equal(story_values(world, BRANCHES_SHOP), "");
+    return story_values(world, BRANCHES_OFFICE)[0] == '\0';
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -327,6 +338,7 @@ int main(int argc, char **argv)
         {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
         {"far_member_is_back_after_lost_reports", far_member_is_back_after_lost_reports},
         {"eviction_on_a_new_branch_ends_in_step", eviction_on_a_new_branch_ends_in_step},
+        {"pruned_delete_outlasts_an_old_branch", pruned_delete_outlasts_an_old_branch},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {

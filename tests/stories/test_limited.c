@@ -18,6 +18,7 @@
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "tests/campaign/rogue.h"
+#include "tests/support/story_branches.h"
 
 enum { OFFICE, SHOP, OTHER };
 
@@ -162,98 +163,27 @@ STORY(floor_only_by_order, .seeds = 1)
     story_end(story);
 }
 
-static void prune_all(struct world *world, unsigned node)
-{
-    struct gossip_pruned pruned;
-
-    world_ask_members(world, node);
-    world_run(world, STORY_MINUTE_MS);
-    assert_int_equal(
-        world_prune(world, node,
-                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
-        GOSSIP_OK);
-    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
-}
-
-enum { WRITER = OTHER + 1 };
-
-static void tell_key(struct world *world, unsigned node, const char *key)
-{
-    const struct gossip_publication put = {
-        .size = sizeof(put), .key = key, .data = "x", .data_size = 1};
-
-    assert_int_equal(world_tell_with(world, node, &put), GOSSIP_OK);
-}
-
-/* The office puts "on", which the shop prunes. It is then restored, and prunes another event under
- * the dot of that value. WRITER, who may write the key, has the value and is stopped. */
-static struct world *prune_two_branches(struct story *story)
-{
-    struct world *world = story_begin_with(
-        story, 4, &(struct world_options){.stopped = true, .absent_ms = 10 * STORY_MINUTE_MS});
-
-    world_limit(world, SHOP, &shop);
-    world_limit(world, OTHER, &shop);
-    world_limit(world, WRITER, &(struct write_limit){true, STORY_KEY});
-    for (unsigned i = 0; i < 4; i++)
-        world_start(world, i);
-    story_tells(world, OFFICE, "common");
-    story_meet(world);
-    story_back_up(world, OFFICE);
-    world_stop(world, OTHER);
-    story_tells(world, OFFICE, "forgotten");
-    story_puts(world, OFFICE, "on");
-    world_run(world, STORY_HOUR_MS);
-    prune_all(world, WRITER);
-    world_stop(world, WRITER);
-    story_await(world, SHOP, OFFICE, story_tells(world, OFFICE, "last"));
-    world_run(world, STORY_HOUR_MS);
-    prune_all(world, SHOP);
-    story_set_back(world, OFFICE);
-    story_link(world, OFFICE, OTHER);
-    world_start(world, OTHER);
-    tell_key(world, OFFICE, "other");
-    story_tells(world, OFFICE, "anew");
-    world_run(world, STORY_HOUR_MS);
-    prune_all(world, OFFICE);
-    return world;
-}
-
-/* The office prunes what has arrived meanwhile, and is then told to take the floor of the shop. */
-static void take_floor_of_shop(struct world *world)
-{
-    world_heal(world);
-    world_run(world, 10 * STORY_MINUTE_MS);
-    prune_all(world, OFFICE);
-    assert_int_equal(
-        gossip_take_floor(world_gossip(world, OFFICE), world_identity(world, SHOP)->key),
-        GOSSIP_OK);
-    world_wake(world, &world->nodes[OFFICE]);
-    assert_true(world_run_until(world, world_in_step, 10 * STORY_MINUTE_MS));
-    assert_true(world_values_agree(world));
-}
-
 /* The office never compares its values with those of the shop, so only the floor can bring the
  * value back. A later write of another key makes no difference. */
 STORY(restored_office_takes_a_value_of_its_old_branch, .stores = ON_SQLITE, .seeds = 2)
 {
-    struct world *world = prune_two_branches(story);
+    struct world *world = story_prune_two_branches(story);
 
-    world_start(world, WRITER);
-    tell_key(world, WRITER, STORY_KEY "/other");
-    take_floor_of_shop(world);
-    assert_string_equal(story_values(world, OFFICE), "on");
+    story_puts_at(world, BRANCHES_WRITER, STORY_KEY "/other");
+    story_take_floor_of_shop(world);
+    assert_string_equal(story_values(world, BRANCHES_OFFICE), "on");
+    assert_true(world_values_agree(world));
     story_end(story);
 }
 
 STORY(restored_office_takes_no_replaced_value, .stores = ON_SQLITE, .seeds = 2)
 {
-    struct world *world = prune_two_branches(story);
+    struct world *world = story_prune_two_branches(story);
 
-    world_start(world, WRITER);
-    story_puts(world, WRITER, "off");
-    take_floor_of_shop(world);
-    assert_string_equal(story_values(world, OFFICE), "off");
+    story_puts(world, BRANCHES_WRITER, "off");
+    story_take_floor_of_shop(world);
+    assert_string_equal(story_values(world, BRANCHES_OFFICE), "off");
+    assert_true(world_values_agree(world));
     story_end(story);
 }
 

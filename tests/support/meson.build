@@ -21,5 +21,5 @@ fast_lab = declare_dependency(dependencies: shifted_lab,
 
 # Stories, and members that break the rules.
 support = declare_dependency(dependencies: [fast_lab, cmocka],
-  link_with: static_library('support', 'evil.c', 'story.c', 'story_values.c', 'town.c', '../core/halted.c',
-    dependencies: [lab_internal, dependency('cmocka')]))
+  link_with: static_library('support', 'evil.c', 'story.c', 'story_branches.c', 'story_values.c', 'town.c',
+    '../core/halted.c', dependencies: [lab_internal, dependency('cmocka')]))

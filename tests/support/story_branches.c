@@ -1,0 +1,79 @@
+#include "tests/support/story_branches.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "cmd/sim/world/world_state.h"
+#include "gossip/retention.h"
+
+static void prune_all(struct world *world, unsigned node)
+{
+    struct gossip_pruned pruned;
+
+    world_ask_members(world, node);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(
+        world_prune(world, node,
+                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
+        GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
+}
+
+void story_puts_at(struct world *world, unsigned node, const char *key)
+{
+    const struct gossip_publication put = {
+        .size = sizeof(put), .key = key, .data = "x", .data_size = 1};
+
+    assert_int_equal(world_tell_with(world, node, &put), GOSSIP_OK);
+}
+
+struct world *story_prune_two_branches(struct story *story)
+{
+    static const struct write_limit shop = {true, "shop/"};
+    struct world *world = story_begin_with(
+        story, BRANCHES_NODES,
+        &(struct world_options){.stopped = true, .absent_ms = 10 * STORY_MINUTE_MS});
+
+    world_limit(world, BRANCHES_SHOP, &shop);
+    world_limit(world, BRANCHES_WITNESS, &shop);
+    world_limit(world, BRANCHES_WRITER, &(struct write_limit){true, STORY_KEY});
+    for (unsigned i = 0; i < BRANCHES_NODES; i++)
+        world_start(world, i);
+    story_tells(world, BRANCHES_OFFICE, "common");
+    story_meet(world);
+    story_back_up(world, BRANCHES_OFFICE);
+    world_stop(world, BRANCHES_WITNESS);
+    story_tells(world, BRANCHES_OFFICE, "forgotten");
+    story_puts(world, BRANCHES_OFFICE, "on");
+    world_run(world, STORY_HOUR_MS);
+    prune_all(world, BRANCHES_WRITER);
+    world_stop(world, BRANCHES_WRITER);
+    story_await(world, BRANCHES_SHOP, BRANCHES_OFFICE, story_tells(world, BRANCHES_OFFICE, "last"));
+    world_run(world, STORY_HOUR_MS);
+    prune_all(world, BRANCHES_SHOP);
+    story_set_back(world, BRANCHES_OFFICE);
+    story_link(world, BRANCHES_OFFICE, BRANCHES_WITNESS);
+    world_start(world, BRANCHES_WITNESS);
+    story_puts_at(world, BRANCHES_OFFICE, "other");
+    story_tells(world, BRANCHES_OFFICE, "anew");
+    world_run(world, STORY_HOUR_MS);
+    prune_all(world, BRANCHES_OFFICE);
+    world_start(world, BRANCHES_WRITER);
+    return world;
+}
+
+void story_take_floor_of_shop(struct world *world)
+{
+    world_heal(world);
+    world_run(world, 10 * STORY_MINUTE_MS);
+    prune_all(world, BRANCHES_OFFICE);
+    assert_int_equal(gossip_take_floor(world_gossip(world, BRANCHES_OFFICE),
+                                       world_identity(world, BRANCHES_SHOP)->key),
+                     GOSSIP_OK);
+    world_wake(world, &world->nodes[BRANCHES_OFFICE]);
+    assert_true(world_run_until(world, world_in_step, 10 * STORY_MINUTE_MS));
+}

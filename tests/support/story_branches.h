@@ -1,0 +1,22 @@
+/*
+ * For stories in which a restored office and a shop have each pruned another branch of the office.
+ */
+#ifndef TESTS_STORY_BRANCHES_H
+#define TESTS_STORY_BRANCHES_H
+
+#include "tests/support/story_values.h"
+
+/* All but the office are limited. Of them, only the writer may write STORY_KEY. */
+enum { BRANCHES_OFFICE, BRANCHES_SHOP, BRANCHES_WITNESS, BRANCHES_WRITER, BRANCHES_NODES };
+
+/* The office puts "on", which the shop prunes. It is then restored, and prunes another event under
+ * the dot of that value. The writer has the value, and has just started. */
+struct world *story_prune_two_branches(struct story *story);
+
+/* Puts a value under another key than STORY_KEY. This must succeed. */
+void story_puts_at(struct world *world, unsigned node, const char *key);
+
+/* The office prunes what has arrived meanwhile, and is then told to take the floor of the shop. */
+void story_take_floor_of_shop(struct world *world);
+
+#endif
