@@ -299,6 +299,51 @@ STORY(crowded_replica_counts_the_links_before_it_prunes, .stores = ON_SQLITE, .s
     }
 }
 
+/* A node returns. The writers have pruned an event that theirs have seen, and the only member that
+ * still has it is far away. So the node holds their events back, and they are too many for one
+ * save. */
+STORY(backlog_that_waits_for_one_event_fits_a_limit, .stores = ON_SQLITE, .seeds = 1,
+      .is_dear = true)
+{
+    enum { RETURNING, FAR, FIRST_WRITER };
+    static const struct {
+        const char *limit;
+        unsigned writers;
+        unsigned events; /* Of each writer. */
+    } cases[] = {{"store-max = 4MiB\n", 1, 75}, {"store-max = 16MiB\n", 4, 90}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        unsigned nodes = FIRST_WRITER + cases[i].writers;
+        struct gossip_stats stats;
+        struct world *world =
+            story_begin_with(story, nodes, &(struct world_options){.stopped = true});
+
+        for (unsigned node = 0; node < nodes; node++) {
+            world_configure(world, node,
+                            node == RETURNING ? cases[i].limit
+                            : node == FAR     ? ""
+                                              : "keep = 1h\nabsent-after = 1m\n");
+            world_start(world, node);
+        }
+        story_meet(world);
+        world_stop(world, RETURNING);
+        story_tells(world, FAR, "cause");
+        world_run(world, 5 * STORY_MINUTE_MS);
+        for (unsigned node = FIRST_WRITER; node < nodes; node++)
+            prune_all(world, node);
+        for (unsigned event = 0; event < cases[i].writers * cases[i].events; event++)
+            assert_int_equal(try_write(world, FIRST_WRITER + event / cases[i].events, NULL, 0),
+                             GOSSIP_OK);
+        virtual_network_set_access(world_network(world), FAR,
+                                   &(struct virtual_access){.latency_ms = 600});
+        world_start(world, RETURNING);
+        assert_true(world_run_until(world, story_in_step, 2 * STORY_MINUTE_MS));
+        gossip_stats(world_gossip(world, RETURNING), &stats);
+        assert_true(stats.dropped > 0);
+        story_end(story);
+    }
+}
+
 STORY(restored_writer_rejoins, .stores = ON_SQLITE, .seeds = 1)
 {
     struct world *world = begin(story, 2, 4 * MIB);
