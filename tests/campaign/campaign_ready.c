@@ -97,13 +97,15 @@ static bool has_answered(const struct peer *peer)
     return peer->answers > 0 || peer->in_step;
 }
 
-/* A node need not wait for a peer whose events do not come, and a swarm can lose all their pieces
- * or acks.
- */
+/* A node need not wait for a peer whose events do not come, and a swarm can lose all messages of a
+ * kind that they or the peer's floor need. */
 static bool is_kept_stuck(const struct campaign *campaign, const struct gossip_node *node,
                           const struct peer *peer)
 {
-    return (campaign->kinds_met & (1U << MESSAGE_PIECE | 1U << MESSAGE_ACK)) != 0 &&
+    const uint32_t needed = 1U << MESSAGE_PIECE | 1U << MESSAGE_ACK | 1U << MESSAGE_PRUNED |
+                            1U << MESSAGE_PAGE_ASK | 1U << MESSAGE_PAGE;
+
+    return (campaign->kinds_met & needed) != 0 &&
            lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK;
 }
 
