@@ -314,7 +314,6 @@ STORY(backlog_that_waits_for_one_event_fits_a_limit, .stores = ON_SQLITE, .seeds
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         unsigned nodes = FIRST_WRITER + cases[i].writers;
-        struct gossip_stats stats;
         struct world *world =
             story_begin_with(story, nodes, &(struct world_options){.stopped = true});
 
@@ -338,8 +337,7 @@ STORY(backlog_that_waits_for_one_event_fits_a_limit, .stores = ON_SQLITE, .seeds
                                    &(struct virtual_access){.latency_ms = 600});
         world_start(world, RETURNING);
         assert_true(world_run_until(world, story_in_step, 2 * STORY_MINUTE_MS));
-        gossip_stats(world_gossip(world, RETURNING), &stats);
-        assert_true(stats.dropped > 0);
+        assert_true(story_stats(world, RETURNING).dropped > 0);
         story_end(story);
     }
 }
