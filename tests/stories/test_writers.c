@@ -17,6 +17,7 @@
 #include "gossip/membership.h"
 #include "gossip/view.h"
 #include "gossip/base/splitmix.h"
+#include "store/virtual/virtual_disk.h"
 
 enum { TURN_MS = 50, LARGE = 30000 };
 
@@ -92,9 +93,10 @@ static int read_export(void *context, void *buffer, size_t size)
     return (int)size;
 }
 
-/* One pass over an export of node must bring all its events to a new store. */
-static void export_and_import(struct world *world, unsigned node, uint64_t events)
+/* One pass over an export of node must bring all its events to a new store with this limit. */
+static void export_and_import(struct world *world, unsigned node, uint64_t limit, uint64_t events)
 {
+    struct virtual_disk *disk = virtual_disk_create(1);
     struct gossip_options options = world_gossip(world, node)->options;
     struct gossip_imported imported;
     struct gossip_export *archive;
@@ -103,8 +105,13 @@ static void export_and_import(struct world *world, unsigned node, uint64_t event
     options = (struct gossip_options){.size = sizeof(options),
                                       .identity = options.identity,
                                       .time = options.time,
-                                      .crypto = options.crypto};
-    assert_int_equal(gossip_memory_open(&options.store), GOSSIP_OK);
+                                      .crypto = options.crypto,
+                                      .store_max = limit};
+    assert_non_null(disk);
+    assert_int_equal(limit == 0 ? gossip_memory_open(&options.store)
+                                : virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE,
+                                                          NULL, 0, &options.store),
+                     GOSSIP_OK);
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
     assert_int_equal(gossip_export_open(world_gossip(world, node), GOSSIP_ALL_AUTHORS, &archive),
                      GOSSIP_OK);
@@ -115,6 +122,7 @@ static void export_and_import(struct world *world, unsigned node, uint64_t event
     gossip_export_close(archive);
     gossip_destroy(gossip);
     options.store->ops->close(options.store);
+    virtual_disk_destroy(disk);
 }
 
 /* The rare writer's only run ends after all events that wait for its beginning. */
@@ -132,7 +140,23 @@ STORY(one_writer_is_rare, .seeds = 1, .is_dear = true)
     }
     catch_up(world, 2, BUSY, TURNS * LARGE);
     catch_up(world, 3, 2, TURNS * LARGE);
-    export_and_import(world, 3, TURNS + RARE_TURNS);
+    export_and_import(world, 3, 0, TURNS + RARE_TURNS);
+    story_end(story);
+}
+
+/* The runs that wait for each other take over a third of the store, and no peer could send them
+ * again. */
+STORY(import_under_a_limit_drops_nothing, .seeds = 1, .is_dear = true)
+{
+    enum { WRITERS = 4, RARE = WRITERS, TURNS = 64 * WRITERS, RARE_TURNS = 2 };
+    struct world *world = story_begin(story, WRITERS + 1);
+
+    write_turn(world, RARE, 1, 1);
+    for (unsigned i = 0; i < TURNS; i++)
+        write_turn(world, i % WRITERS, 1, 20000);
+    story_meet(world);
+    write_turn(world, RARE, 1, 1);
+    export_and_import(world, RARE, 12 << 20, TURNS + RARE_TURNS);
     story_end(story);
 }
 
