@@ -322,43 +322,6 @@ static bool pruned_delete_outlasts_an_old_branch(struct story *story)
     return story_values(world, BRANCHES_OFFICE)[0] == '\0';
 }
 
-static bool full_node_counts_no_other_branch(struct story *story)
-{
-    struct world *world = story_begin_with(story, 3, &(struct world_options){.stopped = true});
-    struct gossip_dot dot;
-    struct gossip *full;
-
-    for (unsigned i = 0; i < 3; i++) {
-        world_configure(world, i,
-                        i == OTHER   ? "store-max = 4MiB\n"
-                        : i == THIRD ? "keep = 1\nabsent-after = 1m\n"
-                                     : "");
-        world_start(world, i);
-    }
-    story_tells(world, OWNER, "common");
-    story_meet(world);
-    story_back_up(world, OWNER);
-    world_stop(world, THIRD);
-    dot.seq = story_tells(world, OWNER, "forgotten");
-    story_await(world, OTHER, OWNER, dot.seq);
-    story_set_back(world, OWNER);
-    story_part_all(world);
-    story_link(world, OWNER, THIRD);
-    world_start(world, THIRD);
-    write_and_await_pruning(world, 6, "anew", THIRD);
-    world_stop(world, OWNER);
-    world_set_other_files(world, OTHER, 4 << 20);
-    world_run(world, STORY_MINUTE_MS);
-    story_link(world, OTHER, THIRD);
-    world_run(world, STORY_MINUTE_MS);
-    world_ask_members(world, OTHER);
-    world_run(world, 5 * STORY_SECOND_MS);
-    full = world_gossip(world, OTHER);
-    dot.author = story_author(world, OTHER, OWNER);
-    return !host_has_receipt(
-        full, peers_find_key(&full->node->peers, world_identity(world, THIRD)->key), dot, true);
-}
-
 int main(int argc, char **argv)
 {
     static const struct {
@@ -376,7 +339,6 @@ int main(int argc, char **argv)
         {"far_member_is_back_after_lost_reports", far_member_is_back_after_lost_reports},
         {"eviction_on_a_new_branch_ends_in_step", eviction_on_a_new_branch_ends_in_step},
         {"pruned_delete_outlasts_an_old_branch", pruned_delete_outlasts_an_old_branch},
-        {"full_node_counts_no_other_branch", full_node_counts_no_other_branch},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {

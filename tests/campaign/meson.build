@@ -60,6 +60,7 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'all_full_without_receipts': ['--small-disks', '--swarm', '850500339623'],
                        'pieces_are_lost': ['--joint', '--swarm', '560280453709'],
                        'word_of_a_floor_is_lost': ['--joint', '--swarm', '797707863516'],
+                       'full_node_on_an_old_branch': ['--small-disks', '--swarm', '621459021360'],
                        'disk_fills_slowly': ['--access', '--swarm', '765370203521'],
                        'values_along_a_line': ['--layouts', '--swarm', '368750411105'],
                        'last_holder_is_evicted': ['--layouts', '--swarm', '497889946617'],

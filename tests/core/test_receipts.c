@@ -58,8 +58,8 @@ GUARD(claim_without_a_hash_counts_only_without_room)
         write_fixed(&receipt, 0, GOSSIP_SHORT_HASH_SIZE);
         assert_int_equal(tell(n2, n1, MESSAGE_RECEIPT, bytes, receipt.size),
                          GOSSIP_DATAGRAM_ACCEPTED);
-        assert_int_equal(gossip_vclock_get(&peer->holdings.clock, author->stored.number),
-                         why < BELIEVED);
+        assert_int_equal(holdings_for_pruning(peer, author->stored.number, true), why < BELIEVED);
+        assert_int_equal(gossip_vclock_get(&peer->holdings.clock, author->stored.number), 0);
     }
 }
 
