@@ -58,16 +58,18 @@ static int evict_rogue(struct world *world, unsigned node)
 bool limits_evict_liar(struct campaign *campaign, unsigned node)
 {
     struct world *world = campaign->world;
+    bool has_renewed;
     int error;
 
     if (!campaign->plan->has_limits || campaign->wrongs.kinds != 0)
         return false;
     error = evict_rogue(world, node);
     /* The command says so: a restore has undone renewals. */
-    if (error == GOSSIP_ERR_RENEWED && world_renew_again(world, node))
+    has_renewed = error == GOSSIP_ERR_RENEWED && world_renew_again(world, node);
+    if (has_renewed)
         error = evict_rogue(world, node);
     if (error < 0)
-        return false;
+        return has_renewed; /* A renewal is a step too, and must spread before the next one. */
     world_note_expired(&world->nodes[node]);
     return true;
 }

@@ -69,6 +69,8 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'absent_between_runs': ['--small-disks', '--swarm', '231620292127'],
                        'liar_confirms_a_branch': ['--joint', '--limited', '--swarm', '329379301899'],
                        'one_node_has_short_rounds': ['--joint', '--swarm', '563207879180'],
+                       'expired_guest_refuses_its_peer': ['--joint', '--swarm', '948404431993'],
+                       'renewal_before_an_eviction': ['--joint', '--limited', '--swarm', '523143043975'],
                        'stranger_has_a_later_branch': ['--restorable', '--swarm', '593977253198']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
