@@ -67,19 +67,6 @@ static void write_values(struct world *world, unsigned count)
     }
 }
 
-static void prune_all(struct world *world, unsigned node)
-{
-    struct gossip_pruned pruned;
-
-    world_ask_members(world, node);
-    world_run(world, 15 * STORY_SECOND_MS);
-    assert_int_equal(
-        world_prune(world, node,
-                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
-        GOSSIP_OK);
-    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
-}
-
 static void end_in_step(struct story *story)
 {
     assert_true(world_run_until(story->world, story_in_step, 2 * STORY_MINUTE_MS));
@@ -330,7 +317,7 @@ STORY(backlog_that_waits_for_one_event_fits_a_limit, .stores = ON_SQLITE, .seeds
         story_tells(world, FAR, "cause");
         world_run(world, 5 * STORY_MINUTE_MS);
         for (unsigned node = FIRST_WRITER; node < nodes; node++)
-            prune_all(world, node);
+            story_prune_all(world, node, 15 * STORY_SECOND_MS);
         for (unsigned event = 0; event < cases[i].writers * cases[i].events; event++)
             assert_int_equal(try_write(world, FIRST_WRITER + event / cases[i].events, NULL, 0),
                              GOSSIP_OK);
@@ -655,7 +642,7 @@ STORY(owner_borrows_room_for_its_copies, .stores = ON_SQLITE, .seeds = 1, .is_de
         story_back_up(world, 0);
         story_puts(world, 0, "pruned");
         story_meet(world);
-        prune_all(world, 1);
+        story_prune_all(world, 1, 15 * STORY_SECOND_MS);
         story_set_back(world, 0);
         write_events(world, 90 * LARGE);
         world_heal(world);
@@ -683,7 +670,7 @@ STORY(copy_keeps_its_key_beside_many_puts, .stores = ON_SQLITE, .seeds = 1)
     story_back_up(world, 0);
     story_puts(world, 0, "pruned");
     story_meet(world);
-    prune_all(world, 1);
+    story_prune_all(world, 1, 15 * STORY_SECOND_MS);
     story_set_back(world, 0);
     story_puts(world, 0, NULL);
     for (unsigned i = 0; i < 70; i++)
@@ -872,13 +859,13 @@ STORY(patch_survives_crashes, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
     unsigned crashes = 0;
 
     change_values(world, 0, 199, "old");
-    prune_all(world, 2);
+    story_prune_all(world, 2, 15 * STORY_SECOND_MS);
     world_stop(world, 2);
     change_values(world, 50, 99, NULL);
     change_values(world, 150, 249, "new");
     world_run(world, 2 * ABSENT);
-    prune_all(world, 0);
-    prune_all(world, 1);
+    story_prune_all(world, 0, 15 * STORY_SECOND_MS);
+    story_prune_all(world, 1, 15 * STORY_SECOND_MS);
     world_slow_disk(world, 2, 5); /* So that time passes between two commits. */
     world_start(world, 2);
     assert_true(world_run_until(world, is_patched, STORY_MINUTE_MS));
@@ -937,7 +924,7 @@ static struct world *begin_buried(struct story *story)
     write_values(world, 30);
     story_meet(world);
     world_run(world, 2 * ABSENT);
-    prune_all(world, 1);
+    story_prune_all(world, 1, 15 * STORY_SECOND_MS);
     story_set_back(world, 0);
     story_tells(world, 0, "another branch");
     story_part_all(world);

@@ -10,19 +10,6 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/retention.h"
 
-static void prune_all(struct world *world, unsigned node)
-{
-    struct gossip_pruned pruned;
-
-    world_ask_members(world, node);
-    world_run(world, STORY_MINUTE_MS);
-    assert_int_equal(
-        world_prune(world, node,
-                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
-        GOSSIP_OK);
-    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
-}
-
 void story_puts_at(struct world *world, unsigned node, const char *key)
 {
     const struct gossip_publication put = {
@@ -50,18 +37,18 @@ struct world *story_prune_two_branches(struct story *story)
     story_tells(world, BRANCHES_OFFICE, "forgotten");
     story_puts(world, BRANCHES_OFFICE, "on");
     world_run(world, STORY_HOUR_MS);
-    prune_all(world, BRANCHES_WRITER);
+    story_prune_all(world, BRANCHES_WRITER, STORY_MINUTE_MS);
     world_stop(world, BRANCHES_WRITER);
     story_await(world, BRANCHES_SHOP, BRANCHES_OFFICE, story_tells(world, BRANCHES_OFFICE, "last"));
     world_run(world, STORY_HOUR_MS);
-    prune_all(world, BRANCHES_SHOP);
+    story_prune_all(world, BRANCHES_SHOP, STORY_MINUTE_MS);
     story_set_back(world, BRANCHES_OFFICE);
     story_link(world, BRANCHES_OFFICE, BRANCHES_WITNESS);
     world_start(world, BRANCHES_WITNESS);
     story_puts_at(world, BRANCHES_OFFICE, "other");
     story_tells(world, BRANCHES_OFFICE, "anew");
     world_run(world, STORY_HOUR_MS);
-    prune_all(world, BRANCHES_OFFICE);
+    story_prune_all(world, BRANCHES_OFFICE, STORY_MINUTE_MS);
     world_start(world, BRANCHES_WRITER);
     return world;
 }
@@ -70,7 +57,7 @@ void story_take_floor_of_shop(struct world *world)
 {
     world_heal(world);
     world_run(world, 10 * STORY_MINUTE_MS);
-    prune_all(world, BRANCHES_OFFICE);
+    story_prune_all(world, BRANCHES_OFFICE, STORY_MINUTE_MS);
     assert_int_equal(gossip_take_floor(world_gossip(world, BRANCHES_OFFICE),
                                        world_identity(world, BRANCHES_SHOP)->key),
                      GOSSIP_OK);
