@@ -71,6 +71,8 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'one_node_has_short_rounds': ['--joint', '--swarm', '563207879180'],
                        'expired_guest_refuses_its_peer': ['--joint', '--swarm', '948404431993'],
                        'renewal_before_an_eviction': ['--joint', '--limited', '--swarm', '523143043975'],
+                       'newer_write_is_evicted': ['--small-disks', '--swarm', '271769375012'],
+                       'first_root_is_restored': ['--layouts', '119763669785'],
                        'stranger_has_a_later_branch': ['--restorable', '--swarm', '593977253198']}
   test(name, simulate, suite: 'campaign', timeout: 300, args: words)
 endforeach
