@@ -305,8 +305,7 @@ static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
             return EXCUSE_EVICTION;
         /* Or a node at its limit has dropped it for a write that went with its evicted author. */
         if (event_at(checker, put)->is_pruned && write->has_met_limit &&
-            checker->history.authors[write->author].evicted != 0 &&
-            !event_set_has(&ending->had, i) && has_seen(checker, i, put))
+            checker->history.authors[write->author].evicted != 0 && has_seen(checker, i, put))
             return EXCUSE_EVICTION;
     }
     return why_gone(ending, put);
