@@ -188,6 +188,43 @@ static bool burst_passes_a_shared_line(struct story *story)
     return story_have(world, OWNER, NODES - 1) == 7;
 }
 
+/* Each node writes more than its store holds. */
+static bool small_stores_pass_on_their_own_events(struct story *story)
+{
+    static const char payload[61870];
+    const struct virtual_link link = {.latency_ms = 25,
+                                      .jitter_ms = 42,
+                                      .burst_ppm = 4082,
+                                      .burst_ms = 896,
+                                      .reorder_ppm = 90306,
+                                      .reorder_ms = 58};
+    struct world *world = story_begin_with(
+        story, 2, &(struct world_options){.store_max = 4 << 20, .store_spare = 8 << 20});
+
+    virtual_network_set_link(world_network(world), OWNER, OTHER, &link);
+    virtual_network_set_link(world_network(world), OTHER, OWNER, &link);
+    world_run(world, 500);
+    for (unsigned i = 0; i < 36; i++)
+        assert_true(world_publish(world, OTHER, payload, sizeof(payload)));
+    world_run(world, 600);
+    for (unsigned i = 0; i < 49; i++)
+        assert_true(world_publish(world, OWNER, payload, 55000));
+    world_run(world, 200);
+    for (unsigned i = 0; i < 6; i++)
+        assert_true(world_publish(world, OTHER, payload, 20000));
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(world_is_sound(world));
+    if (world_agrees(world))
+        return true;
+    for (unsigned i = OWNER; i <= OTHER; i++) {
+        struct gossip_room room = {.size = sizeof(room)};
+
+        assert_int_equal(gossip_room(world_gossip(world, i), &room), GOSSIP_OK);
+        assert_true(room.is_full && room.kept == GOSSIP_KEPT_ONLY_COPY);
+    }
+    return false;
+}
+
 /* The hub's line could carry the records of all members for all spokes in half a minute. */
 static bool spokes_meet_behind_a_narrow_hub(struct story *story)
 {
@@ -334,6 +371,7 @@ int main(int argc, char **argv)
         {"false_addresses_are_soon_forgotten", false_addresses_are_soon_forgotten},
         {"catch_up_passes_a_policer", catch_up_passes_a_policer},
         {"burst_passes_a_shared_line", burst_passes_a_shared_line},
+        {"small_stores_pass_on_their_own_events", small_stores_pass_on_their_own_events},
         {"spokes_meet_behind_a_narrow_hub", spokes_meet_behind_a_narrow_hub},
         {"moved_nodes_meet_among_lapses", moved_nodes_meet_among_lapses},
         {"far_member_is_back_after_lost_reports", far_member_is_back_after_lost_reports},
