@@ -301,6 +301,7 @@ static void test_a_swarm_only_adds(void **state)
 {
     unsigned added[ACTIONS] = {0};
     unsigned differing = 0;
+    struct text drawn = {0};
 
     (void)state;
     for (uint64_t seed = 1; seed <= 100; seed++) {
@@ -329,6 +330,7 @@ static void test_a_swarm_only_adds(void **state)
         for (unsigned i = 0; i < 2; i++)
             plan_own_settings(&swarm, i, &settings[i]);
         differing += settings[0].size != settings[1].size;
+        plan_own_settings(&swarm, 0, &drawn);
         text_clear(&settings[0]);
         text_clear(&settings[1]);
         plan_clear(&plain);
@@ -336,6 +338,9 @@ static void test_a_swarm_only_adds(void **state)
     }
     require_all(added + ACTION_LOSE_KINDS, ACTIONS - ACTION_LOSE_KINDS);
     assert_in_range(differing, 20, 60);
+    assert_non_null(strstr(drawn.data, "restorable = start"));
+    assert_non_null(strstr(drawn.data, "alone-after = "));
+    text_clear(&drawn);
 }
 
 /* In every fifth seed a member goes wrong, in each of the ways, and half of them meet a budget. */
