@@ -269,6 +269,23 @@ class RetentionTest(RetentionFixture):
         self.do("b", "wait", "clock", self.do("a", "clock", "--token").strip())
         self.assertEqual(self.one("b", "status")["floor"]["gap"], "none")
 
+    def test_full_node_names_a_receipt_that_it_cannot_check(self):
+        a, b = self.pair("--absent-after", "200ms")
+        b.end()
+        c = self.up("c", join=a)
+        self.write("a", 3)
+        self.do("a", "wait", "received", "a:4")
+        c.end()
+        wait_until(lambda: self.prune("a", *ALL, *AT_ONCE)[1] == 0, "a has pruned all its events")
+        with open(self.path("b/other"), "wb") as other:
+            other.write(bytes(5 << 20))
+        self.up("b", "--store-max", "4MiB", join=a)
+        briefly = ("wait", "received", "a:1", "--timeout", "200ms")
+        wait_until(lambda: "cannot check" in self.call("b", *briefly).err, "b has the receipt of a")
+        self.check(self.call("b", *briefly), TIMED_OUT, err=["no receipt from a", "make room here"])
+        os.remove(self.path("b/other"))
+        self.do("b", "wait", "received", "a:1", *PATIENTLY)
+
     def test_refusals(self):
         self.up("a")
         self.write("a", 2)

@@ -60,6 +60,7 @@ static void explain_received(const struct subject *subject, const struct api_wai
 {
     struct gossip_member member;
     size_t named = 0;
+    bool is_unchecked = false;
 
     add_receipts(subject, wait, ret_text);
     text_print(ret_text, ", not %" PRIu64, wait->by);
@@ -69,11 +70,16 @@ static void explain_received(const struct subject *subject, const struct api_wai
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
             host_has_receipt(subject->gossip, i, wait->dot, wait->is_direct))
             continue;
+        is_unchecked = is_unchecked || host_has_unchecked_receipt(subject->gossip, i, wait->dot);
         if (named++ < NAMED_MAX)
             text_print(ret_text, "%s %s", named == 1 ? ": no receipt from" : ",", member.name);
     }
     if (named > NAMED_MAX)
         text_print(ret_text, " and %zu more", named - NAMED_MAX);
+    if (is_unchecked)
+        text_add(ret_text, "; a member has pruned the event, and this node cannot check that "
+                           "receipt until it has caught up, so make room here or ask at another "
+                           "node");
     if (named > 0 && host_outruns_budget(subject->gossip))
         text_add(ret_text, "; this node has written more than the budget lets its peers take, so "
                            "the event may wait behind earlier ones (see --budget)");
