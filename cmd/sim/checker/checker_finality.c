@@ -280,6 +280,16 @@ static enum checker_excuse why_unmended(const struct checker *checker, const cha
     return EXCUSES;
 }
 
+/* A node that has taken no floor still has each value that it got, and brings it to the others. */
+static bool have_all_taken_floors(const struct ending *ending)
+{
+    for (size_t i = 0; i < ending->count; i++) {
+        if (!ending->checker->nodes[ending->nodes[i]].has_taken_floor)
+            return false;
+    }
+    return true;
+}
+
 static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
 {
     const struct checker *checker = ending->checker;
@@ -303,9 +313,10 @@ static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
             history_is_contested(&checker->history, write->author, write->seq) &&
             has_seen(checker, i, put))
             return EXCUSE_EVICTION;
-        /* Or a node at its limit has dropped it for a write that went with its evicted author. */
+        /* Or a node at its limit has dropped it for a write that only an evicted node had. */
         if (event_at(checker, put)->is_pruned && write->has_met_limit &&
-            checker->history.authors[write->author].evicted != 0 && has_seen(checker, i, put))
+            checker->history.authors[write->author].evicted != 0 && has_seen(checker, i, put) &&
+            have_all_taken_floors(ending))
             return EXCUSE_EVICTION;
     }
     return why_gone(ending, put);

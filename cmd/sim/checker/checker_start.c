@@ -378,6 +378,7 @@ void checker_cloned(struct checker *checker, unsigned number, unsigned other)
         event_set_add(&original->copied, original->deliveries[i]);
     /* With a floor, the record follows the clone's store at its start. */
     node->had_floor = original->had_floor;
+    node->has_taken_floor = original->has_taken_floor;
     for (size_t i = 0; i < original->delivery_count && !node->had_floor; i++)
         checker_deliver(checker, node, original->deliveries[i]);
     checker->stats.deliveries -= node->delivery_count;
