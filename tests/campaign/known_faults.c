@@ -188,30 +188,28 @@ static bool burst_passes_a_shared_line(struct story *story)
     return story_have(world, OWNER, NODES - 1) == 7;
 }
 
-/* Each node writes more than its store holds. */
+/* During a partition, each of two nodes gets 2.7 MB of writes at once. Writes that come one by one
+ * are refused earlier, and leave room for the events of the peer. */
 static bool small_stores_pass_on_their_own_events(struct story *story)
 {
-    static const char payload[61870];
-    const struct virtual_link link = {.latency_ms = 25,
-                                      .jitter_ms = 42,
-                                      .burst_ppm = 4082,
-                                      .burst_ms = 896,
-                                      .reorder_ppm = 90306,
-                                      .reorder_ms = 58};
+    static const char payload[55000];
+    const struct gossip_publication event = {
+        .size = sizeof(event), .data = payload, .data_size = sizeof(payload)};
     struct world *world = story_begin_with(
         story, 2, &(struct world_options){.store_max = 4 << 20, .store_spare = 8 << 20});
 
-    virtual_network_set_link(world_network(world), OWNER, OTHER, &link);
-    virtual_network_set_link(world_network(world), OTHER, OWNER, &link);
-    world_run(world, 500);
-    for (unsigned i = 0; i < 36; i++)
-        assert_true(world_publish(world, OTHER, payload, sizeof(payload)));
-    world_run(world, 600);
-    for (unsigned i = 0; i < 49; i++)
-        assert_true(world_publish(world, OWNER, payload, 55000));
-    world_run(world, 200);
-    for (unsigned i = 0; i < 6; i++)
-        assert_true(world_publish(world, OTHER, payload, 20000));
+    story_meet(world);
+    story_part_all(world);
+    for (unsigned i = OWNER; i <= OTHER; i++) {
+        int result;
+
+        for (unsigned j = 0; j < 49; j++)
+            assert_true(world_publish_with(world, i, &event));
+        while ((result = world_tell_with(world, i, &event)) == GOSSIP_OK)
+            continue;
+        assert_int_equal(result, GOSSIP_ERR_FULL);
+    }
+    world_heal(world);
     world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
     assert_true(world_is_sound(world));
     if (world_agrees(world))
