@@ -282,7 +282,7 @@ class RetentionTest(RetentionFixture):
         self.up("b", "--store-max", "4MiB", join=a)
         briefly = ("wait", "received", "a:1", "--timeout", "200ms")
         wait_until(lambda: "cannot check" in self.call("b", *briefly).err, "b has the receipt of a")
-        self.check(self.call("b", *briefly), TIMED_OUT, err=["no receipt from a", "make room here"])
+        self.check(self.call("b", *briefly), TIMED_OUT, err=["no receipt from a", "ask at another node"])
         os.remove(self.path("b/other"))
         self.do("b", "wait", "received", "a:1", *PATIENTLY)
 

@@ -77,9 +77,9 @@ static void explain_received(const struct subject *subject, const struct api_wai
     if (named > NAMED_MAX)
         text_print(ret_text, " and %zu more", named - NAMED_MAX);
     if (is_unchecked)
-        text_add(ret_text, "; a member has pruned the event, and this node cannot check that "
-                           "receipt until it has caught up, so make room here or ask at another "
-                           "node");
+        text_add(ret_text, "; a member says that it has pruned the event, which this node cannot "
+                           "check while it is behind, so ask at another node, or see "
+                           "`gossip status` here");
     if (named > 0 && host_outruns_budget(subject->gossip))
         text_add(ret_text, "; this node has written more than the budget lets its peers take, so "
                            "the event may wait behind earlier ones (see --budget)");
