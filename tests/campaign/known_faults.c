@@ -349,12 +349,21 @@ static bool eviction_on_a_new_branch_ends_in_step(struct story *story)
 
 static bool pruned_delete_outlasts_an_old_branch(struct story *story)
 {
-    struct world *world = story_prune_two_branches(story);
+    struct world *world = story_prune_two_branches(story, "other");
 
     story_puts(world, BRANCHES_WRITER, NULL);
     story_take_floor_of_shop(world);
     assert_string_equal(story_values(world, BRANCHES_SHOP), "");
     return story_values(world, BRANCHES_OFFICE)[0] == '\0';
+}
+
+static bool put_outlasts_a_branch_without_values(struct story *story)
+{
+    struct world *world = story_prune_two_branches(story, NULL);
+
+    story_take_floor_of_shop(world);
+    assert_string_equal(story_values(world, BRANCHES_SHOP), "on");
+    return story_values(world, BRANCHES_OFFICE)[0] != '\0';
 }
 
 int main(int argc, char **argv)
@@ -375,6 +384,7 @@ int main(int argc, char **argv)
         {"far_member_is_back_after_lost_reports", far_member_is_back_after_lost_reports},
         {"eviction_on_a_new_branch_ends_in_step", eviction_on_a_new_branch_ends_in_step},
         {"pruned_delete_outlasts_an_old_branch", pruned_delete_outlasts_an_old_branch},
+        {"put_outlasts_a_branch_without_values", put_outlasts_a_branch_without_values},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {

@@ -167,7 +167,7 @@ STORY(floor_only_by_order, .seeds = 1)
  * value back. A later write of another key makes no difference. */
 STORY(restored_office_takes_a_value_of_its_old_branch, .stores = ON_SQLITE, .seeds = 2)
 {
-    struct world *world = story_prune_two_branches(story);
+    struct world *world = story_prune_two_branches(story, "other");
 
     story_puts_at(world, BRANCHES_WRITER, STORY_KEY "/other");
     story_take_floor_of_shop(world);
@@ -178,7 +178,7 @@ STORY(restored_office_takes_a_value_of_its_old_branch, .stores = ON_SQLITE, .see
 
 STORY(restored_office_takes_no_replaced_value, .stores = ON_SQLITE, .seeds = 2)
 {
-    struct world *world = story_prune_two_branches(story);
+    struct world *world = story_prune_two_branches(story, "other");
 
     story_puts(world, BRANCHES_WRITER, "off");
     story_take_floor_of_shop(world);

@@ -18,7 +18,7 @@ void story_puts_at(struct world *world, unsigned node, const char *key)
     assert_int_equal(world_tell_with(world, node, &put), GOSSIP_OK);
 }
 
-struct world *story_prune_two_branches(struct story *story)
+struct world *story_prune_two_branches(struct story *story, const char *key)
 {
     static const struct write_limit shop = {true, "shop/"};
     struct world *world = story_begin_with(
@@ -45,7 +45,7 @@ struct world *story_prune_two_branches(struct story *story)
     story_set_back(world, BRANCHES_OFFICE);
     story_link(world, BRANCHES_OFFICE, BRANCHES_WITNESS);
     world_start(world, BRANCHES_WITNESS);
-    story_puts_at(world, BRANCHES_OFFICE, "other");
+    story_puts_at(world, BRANCHES_OFFICE, key);
     story_tells(world, BRANCHES_OFFICE, "anew");
     world_run(world, STORY_HOUR_MS);
     story_prune_all(world, BRANCHES_OFFICE, STORY_MINUTE_MS);

@@ -10,8 +10,9 @@
 enum { BRANCHES_OFFICE, BRANCHES_SHOP, BRANCHES_WITNESS, BRANCHES_WRITER, BRANCHES_NODES };
 
 /* The office puts "on", which the shop prunes. It is then restored, and prunes another event under
- * the dot of that value. The writer has the value, and has just started. */
-struct world *story_prune_two_branches(struct story *story);
+ * the dot of that value. Its new branch begins with a put of key, or with a plain event if key is
+ * NULL. The writer has the value, and has just started. */
+struct world *story_prune_two_branches(struct story *story, const char *key);
 
 /* Puts a value under another key than STORY_KEY. This must succeed. */
 void story_puts_at(struct world *world, unsigned node, const char *key);
