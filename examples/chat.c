@@ -12,8 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct friend
-{
+struct friend {
     const char *name;
     struct gossip_store *store;
     struct gossip_identity *identity;

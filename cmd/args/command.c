@@ -329,8 +329,10 @@ bool command_line_check_directory(struct command_line *line)
 bool command_line_has(const struct command_line *line, const char *name)
 {
     const struct command_option *option = command_find_option(line->command, name, strlen(name));
+    size_t index = command_option_index(line->command, option);
 
-    return line->given >> command_option_index(line->command, option) & 1;
+    assert(index < COMMAND_OPTIONS_MAX); /* --dir has no bit. */
+    return line->given >> index & 1;
 }
 
 bool command_line_check(struct command_line *line, int minimum, int maximum)

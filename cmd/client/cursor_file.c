@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 #include "store/base/lock.h"
 #include "store/base/new_file.h"
 #include "store/base/owner.h"
+#include "store/base/dirname.h"
 
 enum { CURSOR_MAX = 1 << 20 };
 

@@ -132,10 +132,9 @@ static enum exit_code tell(const struct new_node *node, bool json)
 }
 
 #define SMALL_PAGES_OPTION                                                                         \
-    {                                                                                              \
-        .name = "small-pages", .since = 4,                                                         \
-        .text = "for flash memory: a commit writes half as much, and the store is a little larger" \
-    }
+    {.name = "small-pages",                                                                        \
+     .since = 4,                                                                                   \
+     .text = "for flash memory: a commit writes half as much, and the store is a little larger"}
 
 static bool wants_small_pages(const struct command_line *line)
 {

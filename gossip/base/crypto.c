@@ -185,9 +185,15 @@ static void sodium_stream(uint8_t *ret_bytes, size_t size, const uint8_t key[32]
 
 #define TABLE(verify_function)                                                                     \
     {                                                                                              \
-        .hash = sodium_hash, .keyed_hash = sodium_keyed_hash, .key_pair = sodium_key_pair,         \
-        .key_valid = sodium_key_valid, .sign = sodium_sign, .verify = (verify_function),           \
-        .agree = sodium_agree, .box_seal = sodium_box_seal, .box_open = sodium_box_open,           \
+        .hash = sodium_hash,                                                                       \
+        .keyed_hash = sodium_keyed_hash,                                                           \
+        .key_pair = sodium_key_pair,                                                               \
+        .key_valid = sodium_key_valid,                                                             \
+        .sign = sodium_sign,                                                                       \
+        .verify = (verify_function),                                                               \
+        .agree = sodium_agree,                                                                     \
+        .box_seal = sodium_box_seal,                                                               \
+        .box_open = sodium_box_open,                                                               \
         .stream = sodium_stream,                                                                   \
     }
 

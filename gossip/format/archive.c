@@ -210,8 +210,8 @@ int archive_write_end(struct archive_writer *writer)
 int archive_write_signed_end(struct archive_writer *writer, const struct signer *signer,
                              bool has_all_authors)
 {
-    uint8_t statement[STATEMENT_HEAD + SIGNED_END] = {ARCHIVE_END, [STATEMENT_HEAD] =
-                                                                       has_all_authors};
+    uint8_t statement[STATEMENT_HEAD + SIGNED_END] = {ARCHIVE_END,
+                                                      [STATEMENT_HEAD] = has_all_authors};
     struct writer bytes;
     int error = begin_block(writer, ARCHIVE_END, 8 + SIGNED_END, &bytes);
 

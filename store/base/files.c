@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -17,6 +16,7 @@
 #include "gossip/gossip.h"
 #include "store/base/lock.h"
 #include "store/base/owner.h"
+#include "store/base/dirname.h"
 
 enum { ALLOCATED_AT_ONCE = 1 << 20 };
 

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "store/base/node_files.h"
+#include "store/base/dirname.h"
 
 enum {
     /* Somebody may make or remove the file between our two calls of open(). */

@@ -25,7 +25,7 @@ function test(name, body) {
 
 // Why no browser can be driven here, or null.
 function obstacle() {
-  if (parseInt(process.versions.node) < 18) return 'playwright-core needs Node.js 18';
+  if (parseInt(process.versions.node) < 26) return 'these tests need Node.js 26';
   if (!chromium) return 'chromium is not installed: run scripts/setup test';
   if (!fs.existsSync(path.join(__dirname, 'node_modules/playwright-core'))) return 'playwright-core is not installed: run scripts/setup test';
   return null;

@@ -1,6 +1,7 @@
 /* The rogue's lies about what it has, and about floors. */
 #include "tests/campaign/rogue_state.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "cmd/sim/world/world_state.h"
@@ -127,6 +128,7 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
         write_bytes(&message, hash, sizeof(hash));
         write_fixed(&message, page.size, 4);
         write_fixed(&message, at / PAGE_CHUNK, 2);
+        assert(page.data != NULL);
         write_bytes(&message, page.data + at,
                     page.size - at < PAGE_CHUNK ? page.size - at : PAGE_CHUNK);
         rogue_say(rogue, node, MESSAGE_PAGE, bytes, message.size);

@@ -114,8 +114,8 @@ GUARD(page_has_only_items_of_its_kind)
         CASES
     };
     static const uint8_t packed_next[] = {PAGE_NEXT, 2, QUERY_KEPT};
-    static const uint8_t entry[LINKS_KEY_SIZE + PROOF_LINK_SIZE] = {0xff, 0xff,
-                                                                    0xff, [GOSSIP_ID_SIZE] = 1};
+    static const uint8_t entry[LINKS_KEY_SIZE + PROOF_LINK_SIZE] = {0xff, 0xff, 0xff,
+                                                                    [GOSSIP_ID_SIZE] = 1};
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct query query = reach_page(why == VALUE_AMONG_LINKS     ? QUERY_LINKS

@@ -189,8 +189,9 @@ class GeneratedClientTest(SidecarFixture):
         os.symlink(TYPESCRIPT / "node_modules", self.path("node_modules"))
         shutil.copy(TYPESCRIPT / "client.mts", self.root)
         for words in (["node_modules/.bin/openapi-typescript", "openapi.json", "--output", "gossip.d.mts"],
-                      ["node_modules/.bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022", "client.mts"],
-                      ["node", "client.mjs", self.url]):
+                      # The generator needs TypeScript 5 as a library. Node.js drops the types by itself.
+                      ["node_modules/typescript-7/bin/tsc", "--noEmit", "--strict", "--module", "nodenext", "client.mts"],
+                      ["node", "client.mts", self.url]):
             done = subprocess.run(words, cwd=self.root, env=environment(GOSSIP_API_TOKEN=FLAGS), capture_output=True,
                                   text=True, timeout=5 * PATIENCE, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -62,7 +62,9 @@ def bare(monkeypatch, tmp_path):
         pytest.skip("without ccache each way would compile for minutes")
     for name in "PYTHONPATH", "LD_LIBRARY_PATH", "PYTEST_DISABLE_PLUGIN_AUTOLOAD":
         monkeypatch.delenv(name)
-    for name, value in dict(PATH="/usr/lib/ccache:/usr/bin:/bin", CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1",
+    compiler = shutil.which("gcc", path=os.environ["PATH"].replace("/usr/lib/ccache:", ""))
+    for name, value in dict(PATH=f"/usr/lib/ccache:{os.path.dirname(compiler)}:/usr/bin:/bin",
+                            CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1",
                             PIP_NO_INDEX="1", PIP_NO_CACHE_DIR="1", PIP_DISABLE_PIP_VERSION_CHECK="1",
                             PIP_CONFIG_FILE=os.devnull).items():
         monkeypatch.setenv(name, value)

@@ -518,7 +518,7 @@ static void many_entries(void **state)
 {
     struct stage *stage = *state;
     struct evil_entry *entries = calloc(MANY + 1, sizeof(*entries));
-    uint8_t(*ids)[GOSSIP_ID_SIZE] = calloc(MANY + 1, sizeof(*ids));
+    uint8_t (*ids)[GOSSIP_ID_SIZE] = calloc(MANY + 1, sizeof(*ids));
     struct evil_author author;
 
     assert_non_null(entries);

@@ -11,6 +11,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 USER = {} if os.geteuid() else {"user": 65534, "group": 65534, "extra_groups": []}  # Root can write everywhere.
+PATH = subprocess.check_output([ROOT / "scripts/setup", "path"], text=True).strip().removeprefix("/usr/lib/ccache:")
 LIKE_PIP = """import backend
 backend.avoid_broken_cache()
 backend.run("meson", "setup", "build-wheel")
@@ -26,7 +27,7 @@ class BuildCache(unittest.TestCase):
         self.home = self.place / "home"
         self.home.mkdir()
         self.environment = {"HOME": str(self.home), "CCACHE_STATSLOG": str(self.place / "stats"),
-                            "PATH": f"/usr/bin:{os.environ['PATH']}", "PYTHONPATH": "python", "CDPATH": "."}
+                            "PATH": PATH, "PYTHONPATH": "python", "CDPATH": "."}
 
     def checkout(self, name="a checkout", second="int b;\n"):
         root = self.place / name
@@ -34,7 +35,7 @@ class BuildCache(unittest.TestCase):
             (root / file).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / file, root / file)
         setup = root / "scripts/setup"  # It must install nothing here.
-        setup.write_text(setup.read_text("utf-8").replace("\n", '\n[[ $1 == cache ]] || exit 0\n', 1), "utf-8")
+        setup.write_text(setup.read_text("utf-8").replace("\n", '\n[[ $1 == @(cache|path|compiler) ]] || exit 0\n', 1), "utf-8")
         (root / "docs/how-to").mkdir(parents=True)
         for file, text in {"meson.build": "project('p', 'c',\n  version: '1',\n)\n"
                                           "static_library('a', 'a.c')\nstatic_library('b', 'b.c')\n",

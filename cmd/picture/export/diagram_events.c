@@ -155,7 +155,7 @@ static void draw_labels(const struct diagram *diagram, const struct spots *spots
 static void draw_clocks(const struct diagram *diagram, const struct spots *spots)
 {
     const struct svg_font font = {10.5, SVG_SOFT, .backed = true};
-    double(*ends)[CLOCK_ROWS] = room_new((diagram->picture->node_count + 1) * sizeof(*ends));
+    double (*ends)[CLOCK_ROWS] = room_new((diagram->picture->node_count + 1) * sizeof(*ends));
     struct text clock = {0};
 
     for (const struct spot *spot = spots->items; spot < spots->items + spots->count; spot++) {

@@ -2,7 +2,7 @@
 
 enum { PERCENT = 10000 };
 
-#define RATES(down_kbit, up_kbit) .down = (down_kbit)*ACCESS_KBIT, .up = (up_kbit)*ACCESS_KBIT
+#define RATES(down_kbit, up_kbit) .down = (down_kbit) * ACCESS_KBIT, .up = (up_kbit) * ACCESS_KBIT
 
 const char *const access_names[ACCESS_PROFILES] = {"lte",         "wifi",       "satellite", "2g",
                                                    "bufferbloat", "asymmetric", "awful"};

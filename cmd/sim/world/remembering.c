@@ -32,7 +32,7 @@ static struct {
     struct verdict pairs[ANSWERS_MAX]; /* Whether the halves of a secret key belong together. */
     struct verdict keys[ANSWERS_MAX];
     struct agreement agreements[ANSWERS_MAX];
-} * known;
+} *known;
 
 static size_t name_question(const char *kind, const struct gossip_piece *pieces, size_t count,
                             uint8_t ret_name[NAME_SIZE])

@@ -10,10 +10,10 @@
 
 /* The option --timeout, for a struct whose field question is a struct ask. */
 #define KEYED_TIMEOUT_OPTION(type, what)                                                           \
-    {                                                                                              \
-        .name = "timeout", .value = "TIME", ASK_TIMEOUT(type),                                     \
-        .text = "how long to wait while " what " (default 10s)"                                    \
-    }
+    {.name = "timeout",                                                                            \
+     .value = "TIME",                                                                              \
+     ASK_TIMEOUT(type),                                                                            \
+     .text = "how long to wait while " what " (default 10s)"}
 
 /* Reads an option whose value is the start of a key. */
 option_reader keyed_read_prefix;

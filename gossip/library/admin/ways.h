@@ -13,7 +13,7 @@ struct ways {
         struct gossip_address address;
         unsigned round; /* Hellos since the inviter was lost, or this machine has moved. */
         uint64_t due_ms;
-    } * items;
+    } *items;
     size_t count;
     bool has_key;
     uint8_t key[GOSSIP_KEY_SIZE]; /* That the inviter had then. */
