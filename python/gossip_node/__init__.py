@@ -18,7 +18,7 @@ from ._errors import (Away, Busy, Child, Cloned, Closed, Conflict, Damaged, Erro
 from ._options import AllOptions, Options
 from ._plain import Node, Steps, View, connect
 
-__version__ = "0.13.0"
+__version__ = "0.14.0"
 __all__ = [
     "AllOptions", "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "Version", "View", "connect",
     "Away", "Busy", "Child", "Cloned", "Closed", "Conflict", "Damaged", "Error", "Evicted", "Exists", "Foreign",
