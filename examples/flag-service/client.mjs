@@ -2,6 +2,9 @@
 // Values are text. docs/how-to/flag-service.md explains it.
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
+import http from "node:http";
+import https from "node:https";
+import { text as read } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 
 const RETRY_MS = 200;
@@ -11,17 +14,21 @@ const texts = (line) => line.values.map((one) => one.data ?? Buffer.from(one.dat
 
 // An answer without Gossip-Exit comes from a proxy.
 const refusal = (answer, text) =>
-  new Error(answer.headers.has("Gossip-Exit") ? `the node refused: ${text.trim()}` : `a proxy answered ${answer.status}`);
+  new Error("gossip-exit" in answer.headers ? `the node refused: ${text.trim()}` : `a proxy answered ${answer.statusCode}`);
 
-export function connect(url, token) {
-  // fetch() would quote a malformed token in its error.
+// A connection counts as dead after silenceMs without a byte.
+export function connect(url, token, { silenceMs = SILENCE_MS } = {}) {
   if (!/^\s*[!-~]+\s*$/.test(token ?? "")) throw new Error("the token must be one word of ASCII");
   token = token.trim();
 
-  // With full=1, an author has the same name in every answer.
-  const send = (method, path, query, signal, body) =>
-    fetch(`${url.replace(/\/$/, "")}/v1/${path}?${new URLSearchParams({ ...query, full: 1 })}`,
-      { method, body, signal, headers: { Authorization: `Bearer ${token}` } });
+  // This speaks HTTP/1.1. fetch() would speak HTTP/2, and send each retry into the connection that has died.
+  const send = (method, path, query, signal, body) => new Promise((resolve, reject) => {
+    // With full=1, an author has the same name in every answer.
+    const target = new URL(`${url.replace(/\/$/, "")}/v1/${path}?${new URLSearchParams({ ...query, full: 1 })}`);
+    const options = { method, signal, timeout: silenceMs, headers: { Authorization: `Bearer ${token}` } };
+    const request = (target.protocol === "https:" ? https : http).request(target, options, resolve);
+    request.on("timeout", () => request.destroy(new Error("the node is silent"))).on("error", reject).end(body);
+  });
 
   // Repeats a request while the node is away. That is safe for a read, and for a write with `once`.
   async function ask(method, query, signal, body) {
@@ -29,13 +36,13 @@ export function connect(url, token) {
       let answer, text;
       try {
         answer = await send(method, "value", query, signal, body);
-        text = await answer.text();
+        text = await read(answer);
       } catch {
         continue;
       }
-      if (answer.status === 200) return JSON.parse(text);
-      if (answer.status === 412 && answer.headers.has("Gossip-Exit")) return null;
-      if (![500, 502, 503, 504].includes(answer.status)) throw refusal(answer, text);
+      if (answer.statusCode === 200) return JSON.parse(text);
+      if (answer.statusCode === 412 && "gossip-exit" in answer.headers) return null;
+      if (![500, 502, 503, 504].includes(answer.statusCode)) throw refusal(answer, text);
     }
   }
 
@@ -44,9 +51,9 @@ export function connect(url, token) {
   // If signal ends the call, the value may have been written.
   async function update(key, change, signal = AbortSignal.timeout(60_000)) {
     for (; ; await pause(Math.random() * 20, null, { signal })) {
-      const read = await ask("GET", { key, complete: 1 }, signal);
-      const terms = { key, context: read.context, if: "unchanged", once: randomUUID() };
-      const written = await ask("PUT", terms, signal, await change(texts(read)));
+      const found = await ask("GET", { key, complete: 1 }, signal);
+      const terms = { key, context: found.context, if: "unchanged", once: randomUUID() };
+      const written = await ask("PUT", terms, signal, await change(texts(found)));
       if (written) return written.dot;
     }
   }
@@ -56,14 +63,13 @@ export function connect(url, token) {
     const values = new Map(), news = new EventEmitter().setMaxListeners(0);
     let cursor = "", clock = null, hasTold = false;
 
-    async function follow(signal, watchdog) {
-      const answer = await send("GET", "view", { prefix, after: cursor, clock: 1, complete: 1 }, signal);
-      if (!answer.ok) throw refusal(answer, await answer.text());
+    async function follow() {
+      const answer = await send("GET", "view", { prefix, after: cursor, clock: 1, complete: 1 });
+      if (answer.statusCode !== 200) throw refusal(answer, await read(answer));
       let rest = "", round = [];
-      for await (const text of answer.body.pipeThrough(new TextDecoderStream())) {
+      for await (const text of answer.setEncoding("utf8")) {
         const lines = (rest + text).split("\n");
         rest = lines.pop();
-        watchdog.refresh();
         for (const line of lines.map((one) => JSON.parse(one))) {
           round.push(line);
           if (!line.current) continue; // Only at this line is the copy what the node held at one moment.
@@ -81,10 +87,8 @@ export function connect(url, token) {
 
     (async () => {
       for (; ; await pause(RETRY_MS)) {
-        const silence = new AbortController(), watchdog = setTimeout(() => silence.abort(), SILENCE_MS);
-        await follow(silence.signal, watchdog).catch((error) => hasTold || onError(error));
+        await follow().catch((error) => hasTold || onError(error));
         hasTold = true;
-        clearTimeout(watchdog);
       }
     })();
 

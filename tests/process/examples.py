@@ -24,9 +24,12 @@ ROOT = Path(__file__).resolve().parents[2]
 SETTINGS = str(ROOT / "examples/settings-folder/settings")
 TYPESCRIPT = ROOT / "tests/typescript"
 KILLS = 20
+needs_node = unittest.skipUnless(
+    shutil.which("node") and int(subprocess.check_output(["node", "--version"])[1:].split(b".")[0]) >= 26,
+    "the PATH has no Node.js 26")
 
 
-@unittest.skipUnless(shutil.which("node"), "there is no Node.js: run scripts/setup test")
+@needs_node
 class FlagServiceTest(SidecarFixture):
     def serve(self):
         service = self.spawn("node", ROOT / "examples/flag-service/service.mjs", self.url, "0",
@@ -72,6 +75,16 @@ class FlagServiceTest(SidecarFixture):
         stored = json.loads(self.do("get", "flag/pay"))
         self.assertEqual((sorted(stored["users"]), stored["changes"]), (sorted(added), len(added)))
         self.assertGreaterEqual(len(added), 5 * KILLS)
+
+    def test_a_dead_connection_is_not_used_again(self):
+        self.up()
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem "
+                       "-subj /CN=front -addext subjectAltName=IP:127.0.0.1".split(), cwd=self.root, check=True,
+                       capture_output=True)
+        done = subprocess.run(["node", Path(__file__).with_name("dead_connection.mjs"), self.url], cwd=self.root,
+                              env=environment(GOSSIP_API_TOKEN=FLAGS, NODE_EXTRA_CA_CERTS="cert.pem"),
+                              capture_output=True, text=True, timeout=5 * PATIENCE, check=False)
+        self.assertEqual((done.returncode, done.stdout), (0, "old and new\n"), done.stderr)
 
     def test_malformed_token_is_not_shown(self):
         self.up()
@@ -181,7 +194,8 @@ class GeneratedClientTest(SidecarFixture):
         self.assertEqual({bool(form.get("schema")) for part in parts for form in part.get("content", {}).values()}, {True})
         self.assertNotIn("_", [part.get("name") for part in parts])
 
-    @unittest.skipUnless(shutil.which("node") and (TYPESCRIPT / "node_modules/.installed").exists(),
+    @needs_node
+    @unittest.skipUnless((TYPESCRIPT / "node_modules/.installed").exists(),
                          "there is no generator for TypeScript: run scripts/setup test")
     def test_typescript(self):
         self.up("--store-max", "10GB")
