@@ -130,6 +130,12 @@ def avoid_broken_cache() -> None:
         os.environ["CCACHE_DISABLE"] = "1"
 
 
+def choose_compiler() -> None:
+    """On Debian, cc is too old for C23."""
+    if shutil.which("bash") and output("bash", ROOT / "scripts/setup", "compiler").strip() == "clang-22":
+        os.environ.setdefault("CC", "clang-22")
+
+
 def run(*words: str | Path) -> None:
     # With these two, pip would hide a Meson that was installed by pip.
     environment = {name: value for name, value in os.environ.items()
@@ -217,6 +223,7 @@ def compile_c(settings: Settings) -> tuple[dict[str, bytes], str]:
     targets["gossip_node/gossip" if bundles else script] = "cmd/gossip"
     check_needs()
     avoid_broken_cache()
+    choose_compiler()
     # Beside the sources, the compiler's command lines are the same each time, so ccache can help.
     parent = ROOT if os.access(ROOT, os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="build-wheel-", dir=parent) as build:

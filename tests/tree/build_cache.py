@@ -60,6 +60,14 @@ class BuildCache(unittest.TestCase):
         (root / "b.c").write_text("int used;\n", "utf-8")
         self.assertEqual(self.compiled(root, "scripts/compile", "build-gcc"), (0, 1))
 
+    def test_a_build_starts_afresh_with_another_compiler(self):
+        root, other = self.checkout(), self.place / "other-cc"
+        other.write_text(f'#!/bin/sh\necho "$@" >>{self.place}/calls\nPATH={PATH} exec gcc "$@"\n', "utf-8")
+        other.chmod(0o755)
+        self.assertEqual(self.compiled(root, "scripts/build"), (0, 2))
+        self.assertEqual(self.compiled(root, "env", f"CC={other}", "scripts/build")[0], 0)
+        self.assertIn("../a.c", (self.place / "calls").read_text("utf-8"))
+
     def test_a_cache_that_works_is_shared(self):
         cache = self.home / ".cache/ccache"
         (cache / "lost+found").mkdir(parents=True, mode=0o500)  # The cache has a volume of its own.
