@@ -38,15 +38,15 @@ int new_directory_make_keys(const char *name, unsigned rights, const struct goss
 
 /* Makes the directory, or checks that it has no node. founds: the node gets a new cluster. Call
  * new_directory_end() in either case. */
-int new_directory_begin(struct new_directory *directory, bool founds);
+[[nodiscard]] int new_directory_begin(struct new_directory *directory, bool founds);
 
-int new_directory_make_store(struct new_directory *directory,
-                             const struct gossip_identity *identity, bool founds);
+[[nodiscard]] int new_directory_make_store(struct new_directory *directory,
+                                           const struct gossip_identity *identity, bool founds);
 
 /* This comes last: a directory with a key is a complete node. new_cluster may be NULL. */
-int new_directory_write_keys(struct new_directory *directory,
-                             const struct gossip_identity *identity,
-                             const struct gossip_cluster *new_cluster);
+[[nodiscard]] int new_directory_write_keys(struct new_directory *directory,
+                                           const struct gossip_identity *identity,
+                                           const struct gossip_cluster *new_cluster);
 
 /* Removes what the last two steps have made before they failed with error, so that the user can try
  * again. Adds to complaint what it cannot remove. */

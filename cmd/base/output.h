@@ -31,6 +31,6 @@ enum exit_code output_print(struct text *text);
 
 /* Closes the file: if code is EXIT_OK, makes it durable, else removes it. Returns code, or the exit
  * code of a failure here. Does nothing to standard output. */
-enum exit_code output_finish(struct output *output, enum exit_code code);
+[[nodiscard]] enum exit_code output_finish(struct output *output, enum exit_code code);
 
 #endif

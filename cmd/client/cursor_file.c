@@ -10,11 +10,11 @@
 #include "cmd/base/text_file.h"
 #include "gossip/base/typed.h"
 #include "gossip/gossip.h"
+#include "store/base/dirname.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
 #include "store/base/new_file.h"
 #include "store/base/owner.h"
-#include "store/base/dirname.h"
 
 enum { CURSOR_MAX = 1 << 20 };
 
@@ -72,7 +72,7 @@ enum exit_code cursor_file_read(const char *path, struct text *ret_cursor)
     return EXIT_OK;
 }
 
-static bool sync_directory(const char *path)
+[[nodiscard]] static bool sync_directory(const char *path)
 {
     char *copy = strdup(path);
     int directory = copy ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;

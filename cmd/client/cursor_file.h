@@ -16,6 +16,6 @@ enum exit_code cursor_file_lock(const char *path, const char *ending, bool is_qu
 enum exit_code cursor_file_read(const char *path, struct text *ret_cursor);
 
 /* Writes a cursor durably. Prints errors. */
-enum exit_code cursor_file_write(const char *path, const char *cursor);
+[[nodiscard]] enum exit_code cursor_file_write(const char *path, const char *cursor);
 
 #endif

@@ -10,7 +10,7 @@
 uint64_t loop_now_us(void *context);
 
 /* The store's waiter. On a slow disk, a thread syncs while the loop answers gets. */
-int loop_await_sync(void *context, int (*sync)(void *file), void *file);
+[[nodiscard]] int loop_await_sync(void *context, int (*sync)(void *file), void *file);
 
 /* Runs the gossip: it commits and sends. Then answers the requests that waited for this. */
 int loop_run_gossip(struct gossip_server *server, bool is_last);

@@ -185,7 +185,7 @@ static enum exit_code print_backup(const char *directory, struct text *path)
     return code == EXIT_OK ? input_copy("-", &(struct output){0}) : code;
 }
 
-static enum exit_code save_backup(const struct command_line *line, struct text *path)
+[[nodiscard]] static enum exit_code save_backup(const struct command_line *line, struct text *path)
 {
     bool was_here = access(line->arguments[0], F_OK) == 0;
     enum exit_code code = back_up(line->directory, line->arguments[0], path);

@@ -1,5 +1,6 @@
 #include "gossip/base/array.h"
 
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdlib.h>
 
@@ -8,15 +9,16 @@ enum { CAPACITY_MIN = 16 };
 void *array_reserve(void *items, size_t *capacity, size_t count, size_t size)
 {
     size_t wider = *capacity == 0 ? CAPACITY_MIN : *capacity;
+    size_t bytes;
     void *moved;
 
     if (count <= *capacity && items != NULL)
         return items;
     while (wider < count && wider <= SIZE_MAX / 2)
         wider *= 2; /* Doubling keeps the total cost of all moves linear. */
-    if (wider < count || wider > SIZE_MAX / size)
+    if (wider < count || ckd_mul(&bytes, wider, size))
         return NULL;
-    moved = realloc(items, wider * size);
+    moved = realloc(items, bytes);
     if (moved != NULL)
         *capacity = wider;
     return moved;

@@ -30,7 +30,7 @@ static int load(struct gossip_node *node, struct arrivals *arrivals, uint64_t st
 }
 
 /* Saves the samples. A full disk is no error: they then stay in memory only. */
-static int save(struct gossip_node *node, const struct arrivals *arrivals)
+[[nodiscard]] static int save(struct gossip_node *node, const struct arrivals *arrivals)
 {
     uint8_t bytes[ARRIVALS_MAX * 16];
     struct writer blob = {bytes, sizeof(bytes), 0, false};

@@ -53,27 +53,27 @@ void floor_commit_clear(struct floor_commit *commit);
 
 /* Adds an author's new record and base. last is its event at the floor, with this context; mentions
  * are as for anchor_write(). */
-int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
-                      const struct gossip_author_record *record, const struct base *base,
-                      const struct gossip_vclock *context, const struct excerpt *last,
-                      const uint8_t *mentions);
+[[nodiscard]] int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
+                                    const struct gossip_author_record *record,
+                                    const struct base *base, const struct gossip_vclock *context,
+                                    const struct excerpt *last, const uint8_t *mentions);
 
 /* The same for a floor at a stored event. NOT_FOUND as in proving_write(). */
-int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,
-                       struct gossip_dot dot);
+[[nodiscard]] int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,
+                                     struct gossip_dot dot);
 
 /* Adds an author's existing base and anchors to the commit again, in packed form. */
-int floor_commit_repack(struct gossip_node *node, struct floor_commit *commit,
-                        const struct author *author);
+[[nodiscard]] int floor_commit_repack(struct gossip_node *node, struct floor_commit *commit,
+                                      const struct author *author);
 
 /* Adds the removal of an author's events up to this one. */
-int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot);
+[[nodiscard]] int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot);
 
 /* Saves the commit, and gives the node the new marks. */
-int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
+[[nodiscard]] int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
 
 /* The same for a commit that removes something. It may use the store's reserve. */
-int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit);
+[[nodiscard]] int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit);
 
 /* Updates the marks in memory after a step that has only skipped or measured events, and removed
  * none. The next commit saves them. */
@@ -88,7 +88,7 @@ void floor_need(const struct gossip_node *node, enum gossip_need need);
 #define FLOOR_LIFTED_LIMIT (UINT64_MAX / 2)
 
 /* After a commit that has only pruned is saved, updates the authors' floors in memory. */
-int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
+[[nodiscard]] int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
 
 /* Drops the branch behind an author's cut, once its floor stands right before that cut.
  * floor_sweep() later deletes the events. last_delivery is that of the last of them. */

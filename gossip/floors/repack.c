@@ -79,7 +79,7 @@ static int add_values(struct gossip_node *node, struct repack *repack, struct fl
     return result;
 }
 
-static int save(struct gossip_node *node, struct floor_commit *commit)
+[[nodiscard]] static int save(struct gossip_node *node, struct floor_commit *commit)
 {
     int error = GOSSIP_OK;
 

@@ -33,6 +33,6 @@ bool taken_links_check(struct taken_links *links, const struct gossip_crypto *cr
 void taken_links_use(struct taken_links *links, const struct excerpt *excerpt);
 
 /* Adds some of the used links to changes. Returns 1 if more are left. DAMAGED, IO, NOMEM. */
-int taken_links_save(struct taken_links *links, struct kept_changes *changes);
+[[nodiscard]] int taken_links_save(struct taken_links *links, struct kept_changes *changes);
 
 #endif

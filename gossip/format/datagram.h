@@ -12,7 +12,7 @@
 #include "gossip/gossip.h"
 #include "gossip/format/identity.h"
 
-enum datagram_kind {
+enum datagram_kind : uint8_t {
     DATAGRAM_HELLO = 1,
     DATAGRAM_WELCOME = 2,
     DATAGRAM_BOX = 3,

@@ -28,7 +28,7 @@ struct gossip_dot departure_own(const struct gossip_node *node);
 
 /* Saves a meta record of an author's leave event, for a store that does not hold the event itself.
  * NOMEM. */
-int departure_save(struct batch *batch, const struct author *author, uint64_t seq);
+[[nodiscard]] int departure_save(struct batch *batch, const struct author *author, uint64_t seq);
 
 /* At a start: whether a meta record is such a one, and loading it after the authors and peers. */
 bool departure_is_in(const struct gossip_meta_record *meta);

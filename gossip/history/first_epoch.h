@@ -27,6 +27,6 @@ bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GO
 
 /* Saves whether an author is the first epoch of its key. An observer keeps no events, and could not
  * find that out later. NOMEM. */
-int first_epoch_save(struct batch *batch, const struct author *author, bool is_first);
+[[nodiscard]] int first_epoch_save(struct batch *batch, const struct author *author, bool is_first);
 
 #endif

@@ -44,7 +44,7 @@ static const char prefix[] = "seal ";
 
 enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE };
 
-static int save(struct gossip_node *node, const struct author *author)
+[[nodiscard]] static int save(struct gossip_node *node, const struct author *author)
 {
     const struct proof_half *half = author->stored_witness;
     char name[NAME_SIZE];

@@ -23,7 +23,7 @@ int witness_note(struct gossip_node *node, struct author *author, uint64_t seq,
 
 /* Call this before a commit: saves a witness for each author whose last delivered event has no
  * seal. Errors as of witness_find(). */
-int witness_save(struct gossip_node *node);
+[[nodiscard]] int witness_save(struct gossip_node *node);
 
 /* witness_receive() keeps a witness that a peer has sent without being asked. witness_of_run()
  * finds the one that vouches for a run from this peer (NO_PEER: from an archive). The run ends at

@@ -13,6 +13,6 @@ struct archive_block;
 int import_block(struct gossip *gossip, const struct archive_block *block, uint64_t *refused);
 
 /* Commits what the node has made of the blocks so far. */
-int import_commit(struct gossip *gossip);
+[[nodiscard]] int import_commit(struct gossip *gossip);
 
 #endif

@@ -16,7 +16,7 @@ int floor_install_accept(struct gossip *gossip, struct take *take);
 int floor_install_kept(struct gossip *gossip, struct take *take, const struct page_item *item);
 
 /* Saves all that waits. After take_end(), that is the floor. */
-int floor_install_save(struct gossip *gossip, struct take *take);
+[[nodiscard]] int floor_install_save(struct gossip *gossip, struct take *take);
 
 /* Destroys a take after floor_install_accept(), done or not, and makes the node again. Returns
  * error if that is one. */

@@ -136,7 +136,7 @@ struct gossip_input handle_input(struct gossip *gossip, enum gossip_input_kind k
 int handle_step_time(struct gossip *gossip);
 
 /* Saves a number under a name, in a commit of its own. Errors as of the store. */
-int handle_save_number(struct gossip_store *store, const char *name, uint64_t number);
+[[nodiscard]] int handle_save_number(struct gossip_store *store, const char *name, uint64_t number);
 
 /* Whether the store's files have lost their names, and are not rescued: disk/lost_files.h. */
 bool handle_is_stranded(const struct gossip *gossip);

@@ -46,7 +46,7 @@ static int load(void *context, const struct gossip_record *record)
     return read_name(record->as.meta.name, hash) ? add(context, hash) : 0;
 }
 
-static int save(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
+[[nodiscard]] static int save(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
 {
     char name[NAME_SIZE];
     int error = add(gossip, hash);

@@ -26,7 +26,7 @@ static struct kept side_of(const struct left_floor *floor, uint32_t spaces)
     return (struct kept){table_of(floor), spaces + (uint32_t)floor->marks.side, floor->references};
 }
 
-static int save_waiting(struct left_floor *floor)
+[[nodiscard]] static int save_waiting(struct left_floor *floor)
 {
     struct gossip_table *table = table_of(floor);
     int error = GOSSIP_OK;
@@ -37,7 +37,7 @@ static int save_waiting(struct left_floor *floor)
     return error;
 }
 
-static int save_if_many(struct left_floor *floor)
+[[nodiscard]] static int save_if_many(struct left_floor *floor)
 {
     return floor->waiting.count < SAVED_ENTRIES ? GOSSIP_OK : save_waiting(floor);
 }
@@ -365,7 +365,8 @@ static int offer(struct left_floor *floor, struct take *take, const struct place
 }
 
 /* Returns 1 if the event at event->place is saved, 0 if it is lost. */
-static int save_event(struct left_floor *floor, struct take *take, struct kept_event *event)
+[[nodiscard]] static int save_event(struct left_floor *floor, struct take *take,
+                                    struct kept_event *event)
 {
     uint8_t links[GOSSIP_SEAL_EVERY * PROOF_LINK_SIZE] = {0};
     struct excerpt mended;
@@ -411,7 +412,8 @@ enum { PLACE_LOST, PLACE_SAVED, PLACE_EMPTY };
 
 /* Recovers the value at one place, and returns a PLACE_ constant. If a patch had a row here that is
  * lost, it may have been a tombstone, so the older value beneath it must not come back. */
-static int save_place(struct left_floor *floor, struct take *take, struct kept_event *event)
+[[nodiscard]] static int save_place(struct left_floor *floor, struct take *take,
+                                    struct kept_event *event)
 {
     int result = is_in_patch(floor, ROWS, &event->place);
 
@@ -425,7 +427,7 @@ static int save_place(struct left_floor *floor, struct take *take, struct kept_e
 }
 
 /* Recovers all kept events, and counts them in the report. If take is NULL, all count as lost. */
-static int save_events(struct left_floor *floor, struct take *take)
+[[nodiscard]] static int save_events(struct left_floor *floor, struct take *take)
 {
     struct gossip_floor_recovery *report = floor->report;
     struct kept_event event = {0};

@@ -123,9 +123,10 @@ static int follow_context(struct verification *verification, const struct author
     return context_apply(&node->contexts, author, frame, &retraced->context);
 }
 
-static int check_checkpoint(struct verification *verification, const struct author *author,
-                            const struct retraced *retraced,
-                            const struct gossip_event_record *event)
+[[nodiscard]] static int check_checkpoint(struct verification *verification,
+                                          const struct author *author,
+                                          const struct retraced *retraced,
+                                          const struct gossip_event_record *event)
 {
     const struct gossip_node *node = verification->gossip->node;
     struct gossip_vclock stored = {0};

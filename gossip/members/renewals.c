@@ -101,7 +101,7 @@ int renewals_release(struct gossip_node *node, uint32_t generation)
     return has_any ? renewals_save(node) : GOSSIP_OK;
 }
 
-static int save_entry(struct gossip_node *node, struct keyring_entry *entry)
+[[nodiscard]] static int save_entry(struct gossip_node *node, struct keyring_entry *entry)
 {
     size_t size = entry->has_secret && !entry->is_withheld ? WITH_SECRET_SIZE : RENEWAL_SIZE;
     uint8_t bytes[WITH_SECRET_SIZE];

@@ -21,7 +21,7 @@ void renewals_loaded(struct gossip_node *node);
 int renewals_release(struct gossip_node *node, uint32_t generation);
 
 /* Saves what is new in the keyring. At a start, that is what the identity has brought. NOMEM. */
-int renewals_save(struct gossip_node *node);
+[[nodiscard]] int renewals_save(struct gossip_node *node);
 
 /* Judges a renewal and takes it in. secret may be NULL; a new one is withheld. NO_ROOM: its signer
  * is not known yet, or the node is read-only. */

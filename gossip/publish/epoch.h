@@ -33,7 +33,7 @@ int epoch_note_reboot(struct gossip_node *node);
 
 /* Saves for the next start how the store's file is recognised, and the evidence that it was set
  * back. NOMEM. */
-int epoch_save_evidence(struct gossip_node *node, unsigned evidence);
+[[nodiscard]] int epoch_save_evidence(struct gossip_node *node, unsigned evidence);
 
 /* Whether no member has confirmed the event of amnesia.alone_seq. */
 bool epoch_is_unconfirmed(const struct gossip_node *node);

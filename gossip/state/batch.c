@@ -70,7 +70,8 @@ int batch_save(struct batch *batch, const struct gossip_record *record)
     return GOSSIP_OK;
 }
 
-static int save_meta(struct batch *batch, const char *name, struct gossip_meta_record meta)
+[[nodiscard]] static int save_meta(struct batch *batch, const char *name,
+                                   struct gossip_meta_record meta)
 {
     meta.name = arena_copy(&batch->arena, name, strlen(name) + 1);
     if (meta.name == NULL)

@@ -47,9 +47,9 @@ void batch_clear(struct batch *batch);
 
 /* Each call appends one element. NOMEM: nothing has changed. What a record points to must live as
  * long as the batch; its arena does. */
-int batch_save(struct batch *batch, const struct gossip_record *record);
-int batch_save_event(struct batch *batch, struct author *author,
-                     const struct gossip_event_record *event);
+[[nodiscard]] int batch_save(struct batch *batch, const struct gossip_record *record);
+[[nodiscard]] int batch_save_event(struct batch *batch, struct author *author,
+                                   const struct gossip_event_record *event);
 int batch_send(struct batch *batch, const struct gossip_address *to, const uint8_t *data,
                size_t size); /* Copies data. */
 int batch_ask(struct batch *batch, const struct gossip_address *to, const uint8_t *data,
@@ -61,13 +61,15 @@ int batch_result(struct batch *batch, const struct gossip_result *result);
 
 /* These append a meta record or a signed record, and copy all that it points to. A signed record
  * without bytes is removed from the store. NOMEM. */
-int batch_save_number(struct batch *batch, const char *name, uint64_t number);
-int batch_save_bytes(struct batch *batch, const char *name, const void *bytes, size_t size);
-int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP_HASH_SIZE],
-                      const uint8_t *bytes, size_t size);
+[[nodiscard]] int batch_save_number(struct batch *batch, const char *name, uint64_t number);
+[[nodiscard]] int batch_save_bytes(struct batch *batch, const char *name, const void *bytes,
+                                   size_t size);
+[[nodiscard]] int batch_save_signed(struct batch *batch, uint8_t type,
+                                    const uint8_t id[GOSSIP_HASH_SIZE], const uint8_t *bytes,
+                                    size_t size);
 
 /* Appends words of an author's mentions, after so many that it has. NOMEM. */
-int batch_save_mentions(struct batch *batch, uint32_t author, size_t had,
-                        const struct words *words);
+[[nodiscard]] int batch_save_mentions(struct batch *batch, uint32_t author, size_t had,
+                                      const struct words *words);
 
 #endif

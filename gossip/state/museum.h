@@ -99,7 +99,8 @@ enum museum_exhibit museum_find(const char *name);
 bool museum_choose(int *argc, char **argv);
 
 /* CLOCK_APART: saves the clocks first, and then the rest. */
-int museum_save_apart(struct gossip_store *store, const struct gossip_effects *effects);
+[[nodiscard]] int museum_save_apart(struct gossip_store *store,
+                                    const struct gossip_effects *effects);
 
 /* REUSE_COUNTER: sets this node's own author back by one event, as if its counter were stored in a
  * place that is written less often than the events. */

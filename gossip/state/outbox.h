@@ -23,7 +23,7 @@ int node_notice(struct gossip_node *node, enum gossip_notice_kind kind, uint32_t
                 struct gossip_dot dot, uint64_t number);
 
 /* Saves a signed record with this batch. NOMEM. */
-int node_save_record(struct gossip_node *node, const struct signed_record *record);
+[[nodiscard]] int node_save_record(struct gossip_node *node, const struct signed_record *record);
 
 /* Whether the store keeps events. Without them the node is an observer: it delivers events and
  * moves its clock, but it writes no events and has none to show. */

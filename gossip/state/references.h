@@ -56,7 +56,7 @@ int references_update(struct references *references, const struct gossip_vclock 
 
 /* Packed bytes are unreadable without their references. So add the new references to the same save
  * with the first call, and make the second when it has succeeded. */
-int references_save(const struct references *references, struct batch *batch);
+[[nodiscard]] int references_save(const struct references *references, struct batch *batch);
 void references_note_saved(struct references *references);
 
 /* Appends a packed context to a writer that can grow, or reads one. */

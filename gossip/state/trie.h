@@ -12,11 +12,11 @@
 
 /* How many authors stand below a node of the trie. With one author, the hash is that author's
  * leaf. */
-enum trie_holds { TRIE_STALE, TRIE_NONE, TRIE_ONE, TRIE_MANY };
+enum trie_holds : uint8_t { TRIE_STALE, TRIE_NONE, TRIE_ONE, TRIE_MANY };
 
 struct trie_node {
     uint8_t hash[GOSSIP_HASH_SIZE];
-    uint8_t holds; /* enum trie_holds; STALE: compute the hash again. */
+    enum trie_holds holds; /* STALE: compute the hash again. */
 };
 
 struct trie {

@@ -37,7 +37,7 @@ uint64_t sorted_set_mark(const struct sorted_set *set);
 bool sorted_set_may_flush(const struct sorted_set *set);
 
 /* Saves the items in memory, together with mark, in one commit. FULL, DAMAGED, IO, NOMEM. */
-int sorted_set_flush(struct sorted_set *set, uint64_t mark);
+[[nodiscard]] int sorted_set_flush(struct sorted_set *set, uint64_t mark);
 
 /* Lets compaction remove the items that were flushed with this mark or a lesser one. They go in
  * whole segments, so some stay for a while. */

@@ -14,9 +14,9 @@
 
 #include "gossip/base/least.h"
 #include "gossip/gossip.h"
+#include "store/base/dirname.h"
 #include "store/base/lock.h"
 #include "store/base/owner.h"
-#include "store/base/dirname.h"
 
 enum { ALLOCATED_AT_ONCE = 1 << 20 };
 
@@ -146,8 +146,8 @@ int file_sync_directory(const char *path, int *descriptor, struct explanation *e
     return GOSSIP_OK;
 }
 
-static int real_sync_directory(struct file_system *files, const char *path,
-                               struct explanation *explanation)
+[[nodiscard]] static int real_sync_directory(struct file_system *files, const char *path,
+                                             struct explanation *explanation)
 {
     int descriptor = -1;
     int error = file_sync_directory(path, &descriptor, explanation);

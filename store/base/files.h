@@ -151,11 +151,12 @@ bool file_has_holes(const struct file_system *files, const char *path);
 
 /* Makes the names in an open directory durable. Also true if the file system cannot sync
  * directories: SQLite ignores that too. */
-bool file_sync_names(int directory);
+[[nodiscard]] bool file_sync_names(int directory);
 
 /* Like sync_directory() of the real file system. It opens *descriptor if that is negative. The
  * caller closes it, also after an error. */
-int file_sync_directory(const char *path, int *descriptor, struct explanation *explanation);
+[[nodiscard]] int file_sync_directory(const char *path, int *descriptor,
+                                      struct explanation *explanation);
 
 /* Returns a new string: path followed by ending. The caller frees it. NULL: no memory. */
 char *file_beside(const char *path, const char *ending);

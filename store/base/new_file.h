@@ -11,17 +11,18 @@
 int new_file_create(int at, struct owner owner, const char *name);
 
 /* Writes all of data[size] to an open file. On failure returns false, see errno. */
-bool new_file_fill(int descriptor, const char *data, size_t size);
+[[nodiscard]] bool new_file_fill(int descriptor, const char *data, size_t size);
 
 /* Renames a file, but never replaces another one. On failure returns false, see errno. */
-bool new_file_rename(int at, const char *from, const char *to);
+[[nodiscard]] bool new_file_rename(int at, const char *from, const char *to);
 
 /* Creates a file with data[size], durably: after a crash it is complete or missing. It must not
  * exist yet. Returns an enum gossip_error, and fills complaint. */
-int new_file_write(int at, const char *path, struct owner owner, const char *name, const void *data,
-                   size_t size, struct complaint *complaint);
+[[nodiscard]] int new_file_write(int at, const char *path, struct owner owner, const char *name,
+                                 const void *data, size_t size, struct complaint *complaint);
 
 /* The same, but it replaces a file of this name. On failure returns false, see errno. */
-bool new_file_replace(int at, struct owner owner, const char *name, const void *data, size_t size);
+[[nodiscard]] bool new_file_replace(int at, struct owner owner, const char *name, const void *data,
+                                    size_t size);
 
 #endif

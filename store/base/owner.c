@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/base/node_files.h"
 #include "store/base/dirname.h"
+#include "store/base/node_files.h"
 
 enum {
     /* Somebody may make or remove the file between our two calls of open(). */

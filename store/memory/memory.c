@@ -441,8 +441,8 @@ int memory_store_check_process(struct gossip_store *base)
     return check_process(base);
 }
 
-static int save_all(struct memory_store *store, const struct gossip_record *records, size_t count,
-                    memory_store_commit *commit, void *context)
+[[nodiscard]] static int save_all(struct memory_store *store, const struct gossip_record *records,
+                                  size_t count, memory_store_commit *commit, void *context)
 {
     struct changes changes = {NULL, 0};
     int error = memory_store_check_process(&store->builtin.base);
@@ -467,7 +467,8 @@ static int save_all(struct memory_store *store, const struct gossip_record *reco
     return error;
 }
 
-static int memory_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
+[[nodiscard]] static int memory_save(struct gossip_store *base, const struct gossip_record *records,
+                                     size_t count)
 {
     return save_all((struct memory_store *)base, records, count, NULL, NULL);
 }

@@ -19,8 +19,8 @@ void memory_store_limit_allocations(struct gossip_store *store, size_t count);
  * is undone and returns the error of commit. In commit, a load also shows signed records without
  * bytes: those that this save removes. */
 typedef int memory_store_commit(void *context);
-int memory_store_save(struct gossip_store *store, const struct gossip_record *records, size_t count,
-                      memory_store_commit *commit, void *context);
+[[nodiscard]] int memory_store_save(struct gossip_store *store, const struct gossip_record *records,
+                                    size_t count, memory_store_commit *commit, void *context);
 
 /* Removes events, which cannot fail. */
 void memory_store_remove(struct gossip_store *store, const struct gossip_removal *removals,

@@ -90,7 +90,7 @@ static void put(struct memory_table *table, struct memory_entry *copy)
         free(copy);
 }
 
-static int table_commit(struct gossip_table *base, const struct gossip_commit *commit)
+[[nodiscard]] static int table_commit(struct gossip_table *base, const struct gossip_commit *commit)
 {
     size_t count = commit->entry_count;
     struct memory_table *table = (struct memory_table *)base;
@@ -126,7 +126,8 @@ static int table_commit(struct gossip_table *base, const struct gossip_commit *c
     return GOSSIP_OK;
 }
 
-static int table_save(struct gossip_table *table, const struct gossip_entry *entries, size_t count)
+[[nodiscard]] static int table_save(struct gossip_table *table, const struct gossip_entry *entries,
+                                    size_t count)
 {
     return table_commit(table, &(struct gossip_commit){.entries = entries, .entry_count = count});
 }

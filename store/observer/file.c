@@ -39,7 +39,7 @@ static int not_yet(int error)
                : GOSSIP_ERR_IO;
 }
 
-static int sync_names(struct file_store *store)
+[[nodiscard]] static int sync_names(struct file_store *store)
 {
     if (file_system_is_real(store->files))
         return file_sync_directory(store->clock_path, &store->directory, &store->explanation);
@@ -99,7 +99,7 @@ static int write_files(struct file_store *store, const char *clock, size_t clock
     return error;
 }
 
-static int commit(void *context)
+[[nodiscard]] static int commit(void *context)
 {
     struct file_store *store = context;
     char *clock;
@@ -114,7 +114,8 @@ static int commit(void *context)
     return error;
 }
 
-static int file_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
+[[nodiscard]] static int file_save(struct gossip_store *base, const struct gossip_record *records,
+                                   size_t count)
 {
     struct file_store *store = (struct file_store *)base;
     int error;
@@ -225,7 +226,7 @@ static bool is_empty(const struct file_store *store)
 }
 
 /* Finishes an interrupted save: writes the clock that belongs to the state. */
-static int finish_save(struct file_store *store, const struct file_state *state)
+[[nodiscard]] static int finish_save(struct file_store *store, const struct file_state *state)
 {
     struct file_content content;
     char *clock;

@@ -12,7 +12,8 @@
 
 /* Writes the clock of a memory store. The caller frees *ret_text. INVALID (two authors have the
  * same id), NOMEM. */
-int file_clock_write(struct gossip_store *store, char **ret_text, struct explanation *explanation);
+[[nodiscard]] int file_clock_write(struct gossip_store *store, char **ret_text,
+                                   struct explanation *explanation);
 
 /* Whether text is such a clock, with any names. */
 bool file_clock_is(const char *text, size_t size);

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -347,13 +348,11 @@ static uint64_t to_number(struct input *input, const char *text)
     if (*text == '\0')
         input->failed = true;
     for (; *text != '\0'; text++) {
-        uint64_t digit = (uint64_t)(*text - '0');
-
-        if (*text < '0' || *text > '9' || number > (UINT64_MAX - digit) / 10) {
+        if (*text < '0' || *text > '9' || ckd_mul(&number, number, 10) ||
+            ckd_add(&number, number, *text - '0')) {
             input->failed = true;
             return 0;
         }
-        number = number * 10 + digit;
     }
     return number;
 }
@@ -470,7 +469,7 @@ static void read_author(struct input *input, struct gossip_record *record)
     author->unsealed_size = to_number(input, last_word(input));
 }
 
-static int save(struct gossip_store *records, const struct gossip_record *record)
+[[nodiscard]] static int save(struct gossip_store *records, const struct gossip_record *record)
 {
     return records->ops->save(records, record, 1);
 }

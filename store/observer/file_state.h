@@ -36,8 +36,8 @@ void file_content_of(const char *text, size_t size, struct file_content *ret_con
 bool file_content_equal(const struct file_content *a, const struct file_content *b);
 
 /* Writes the records of a memory store. The caller frees *ret_text. NOMEM. */
-int file_state_write(struct gossip_store *records, const struct file_state *state, char **ret_text,
-                     size_t *ret_size);
+[[nodiscard]] int file_state_write(struct gossip_store *records, const struct file_state *state,
+                                   char **ret_text, size_t *ret_size);
 
 /* Whether text begins like a state of any version. */
 bool file_state_is(const char *text, size_t size);

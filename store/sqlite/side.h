@@ -41,13 +41,14 @@ int side_read(struct file_system *files, const struct side_paths *paths, const u
 /* Writes the next side file durably, under a temporary name. The caller must save ret_note in the
  * database, and then call side_replace(). After a crash in between, the note still names the side
  * file that is there. PERMISSION, FULL, NOMEM, IO. */
-int side_prepare(struct file_system *files, const struct side_paths *paths,
-                 const struct gossip_side *side, uint8_t ret_note[SIDE_NOTE_SIZE],
-                 struct explanation *explanation);
+[[nodiscard]] int side_prepare(struct file_system *files, const struct side_paths *paths,
+                               const struct gossip_side *side, uint8_t ret_note[SIDE_NOTE_SIZE],
+                               struct explanation *explanation);
 
 /* Replaces the side file with the next one, durably; or removes the next one. PERMISSION, FULL,
  * NOMEM, IO. */
-int side_replace(struct file_system *files, const char *path, struct explanation *explanation);
+[[nodiscard]] int side_replace(struct file_system *files, const char *path,
+                               struct explanation *explanation);
 void side_abandon(struct file_system *files, const char *path);
 
 /* Reads the marker. A missing or damaged one counts as none. PERMISSION, IO. */
@@ -55,7 +56,7 @@ int marker_read(struct file_system *files, const char *path, struct gossip_marke
                 struct explanation *explanation);
 
 /* Overwrites the marker without waiting for the disk. PERMISSION, FULL, IO. */
-int marker_write(struct file_system *files, const char *path, const struct gossip_marker *marker,
-                 struct explanation *explanation);
+[[nodiscard]] int marker_write(struct file_system *files, const char *path,
+                               const struct gossip_marker *marker, struct explanation *explanation);
 
 #endif

@@ -52,10 +52,10 @@ void sqlite_store_checkpoint_every(struct gossip_store *store, uint64_t pages);
 
 /* Copies the log into the database, durably. Call this before you close a store whose database
  * will be moved: a close does not tell if it has left data in the log. FULL, DAMAGED, IO, NOMEM. */
-int sqlite_store_empty_log(struct gossip_store *store);
+[[nodiscard]] int sqlite_store_empty_log(struct gossip_store *store);
 
 /* Gives all free room back at once, and lets a store of an earlier version shrink from then on.
  * FULL, DAMAGED, IO, NOMEM. */
-int sqlite_store_compact(struct gossip_store *store);
+[[nodiscard]] int sqlite_store_compact(struct gossip_store *store);
 
 #endif

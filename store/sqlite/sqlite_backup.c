@@ -336,7 +336,7 @@ static int pack_rows(struct sqlite_backup *backup, struct explanation *explanati
 }
 
 /* Syncs the copy now and then. Otherwise one step would wait until the disk has all of it. */
-static int sync_part(struct sqlite_backup *backup)
+[[nodiscard]] static int sync_part(struct sqlite_backup *backup)
 {
     sqlite3 *db = backup->is_packing ? backup->pack.to : backup->copy;
     sqlite3_file *file = NULL;

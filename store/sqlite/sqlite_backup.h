@@ -19,7 +19,7 @@ int sqlite_backup_begin(struct sqlite3 *db, struct file_system *files, const cha
 /* Copies or checks some more. Returns 1 when the copy is complete, durable and has its name; 0
  * while there is more. After 1 or an error, call sqlite_backup_end(). EXISTS, FULL, NOMEM, IO;
  * DAMAGED: the store is damaged. sqlite_database_check() finds more kinds of damage. */
-int sqlite_backup_step(struct sqlite_backup *backup, struct explanation *explanation);
+[[nodiscard]] int sqlite_backup_step(struct sqlite_backup *backup, struct explanation *explanation);
 
 /* Frees the backup, and removes the copy unless it has its name already. NULL is allowed. */
 void sqlite_backup_end(struct sqlite_backup *backup);

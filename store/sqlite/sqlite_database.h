@@ -70,11 +70,11 @@ int sqlite_database_count_log(struct sqlite_database *database);
 /* Call the first before a save. If it returns true, SQLite leaves the sync of the next commit to
  * the waiter. Then the second must follow, with the result of the save; it syncs a commit that was
  * made, and returns the final result. IO: the outcome is unknown. */
-bool sqlite_database_defer_sync(struct sqlite_database *database);
-int sqlite_database_catch_up_sync(struct sqlite_database *database, int error);
+[[nodiscard]] bool sqlite_database_defer_sync(struct sqlite_database *database);
+[[nodiscard]] int sqlite_database_catch_up_sync(struct sqlite_database *database, int error);
 
 /* Call this before any write. Makes sure that SQLite syncs commits itself again. NOMEM. */
-int sqlite_database_restore_sync(struct sqlite_database *database);
+[[nodiscard]] int sqlite_database_restore_sync(struct sqlite_database *database);
 
 /* OK, or IO if somebody has shortened a file. Then failure is set, and explained. Each checkpoint
  * checks that by itself. */
@@ -86,15 +86,15 @@ int sqlite_database_allocate(struct sqlite_database *database);
 
 /* Copies the log into the database now, so that the next save uses the log's room again. FULL,
  * DAMAGED, IO, NOMEM. */
-int sqlite_database_copy_log(struct sqlite_database *database);
+[[nodiscard]] int sqlite_database_copy_log(struct sqlite_database *database);
 
 /* The same, and cuts the log's file to no bytes. */
-int sqlite_database_empty_log(struct sqlite_database *database);
+[[nodiscard]] int sqlite_database_empty_log(struct sqlite_database *database);
 
 /* Copies the log into the database when it has grown long. Lack of room or memory is no error: the
  * log grows on, and the next try comes when it has grown by as much again. DAMAGED, IO. Pruning
  * changes scattered pages, which take longer to copy: then a quarter is enough. */
-int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered);
+[[nodiscard]] int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered);
 bool sqlite_database_log_is_long(const struct sqlite_database *database, bool is_scattered);
 
 /* Three ways to close the connection, if there is one. No statement may be left. disconnect changes

@@ -363,7 +363,7 @@ int sqlite_file_create(struct sqlite_database *database)
     return error;
 }
 
-static int sync_file(sqlite3_file *file)
+[[nodiscard]] static int sync_file(sqlite3_file *file)
 {
     return file->pMethods->xSync(file, SQLITE_SYNC_FULL);
 }

@@ -32,7 +32,7 @@ int sqlite_file_examine(struct sqlite_database *database);
 int sqlite_file_check_unused(struct sqlite_database *database);
 
 /* Makes the file, complete and durable, or nothing. The caller holds the lock file. */
-int sqlite_file_create(struct sqlite_database *database);
+[[nodiscard]] int sqlite_file_create(struct sqlite_database *database);
 
 /* Opens the file: takes SQLite's lock on it, makes durable what is left in its log, migrates old
  * tables and checks all tables. The new tables can be used, but are not committed yet: the caller
@@ -42,20 +42,20 @@ int sqlite_file_open(struct sqlite_database *database);
 
 /* Commits new tables, if there are any. Comes before anything else is written. FULL: nothing was
  * changed. NOMEM, IO. */
-int sqlite_file_settle(struct sqlite_database *database);
+[[nodiscard]] int sqlite_file_settle(struct sqlite_database *database);
 
 /* The same for a caller that only reads. Old tables that can be read stay, so that their release
  * can still open the store. */
-int sqlite_file_end_transaction(struct sqlite_database *database);
+[[nodiscard]] int sqlite_file_end_transaction(struct sqlite_database *database);
 
 /* Comes before each save. Makes the log durable if there was no room for that when the file was
  * opened, and commits new tables. FULL: there is still no room. NOMEM, IO. */
-int sqlite_file_renew(struct sqlite_database *database);
+[[nodiscard]] int sqlite_file_renew(struct sqlite_database *database);
 
 /* Called last, when nothing can refuse the file any more. Makes the names of the log and of the
  * file durable: SQLite does not do that for the log, and whoever made the file may have been killed
  * before. From here on the pages of the log are counted. */
-int sqlite_file_keep(struct sqlite_database *database);
+[[nodiscard]] int sqlite_file_keep(struct sqlite_database *database);
 
 /* OK if an interrupted removal has left something at the path, but not the file. NOT_FOUND: there
  * is nothing, or the file. PERMISSION, NOMEM, IO. */

@@ -282,7 +282,7 @@ static bool may_checkpoint(struct sqlite_names *names)
 }
 
 /* No start could finish a checkpoint whose log has no name, so it must not run out of room. */
-static int checkpoint(struct sqlite_database *database)
+[[nodiscard]] static int checkpoint(struct sqlite_database *database)
 {
     int error =
         database->failure != GOSSIP_OK ? database->failure : sqlite_database_allocate(database);

@@ -25,8 +25,8 @@ void sqlite_rows_free(struct sqlite_rows *rows);
 /* Like the operations of gossip/store.h. No visit may be running. CHILD: another process opened the
  * store, and this one is its child. */
 int sqlite_rows_load(struct sqlite_rows *rows, gossip_record_visit *visit, void *context);
-int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commit,
-                     struct sqlite_room *room);
+[[nodiscard]] int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commit,
+                                   struct sqlite_room *room);
 int sqlite_rows_read(struct sqlite_rows *rows, uint32_t author, uint64_t first, uint64_t last,
                      gossip_record_visit *visit, void *context);
 int sqlite_rows_follow(struct sqlite_rows *rows, uint64_t after, gossip_record_visit *visit,

@@ -128,7 +128,7 @@ int virtual_truncate(struct virtual_disk *disk, struct virtual_file *file, uint6
     return virtual_files_truncate(&disk->files, file, size);
 }
 
-static int sync_one(struct virtual_disk *disk, struct virtual_file *file)
+[[nodiscard]] static int sync_one(struct virtual_disk *disk, struct virtual_file *file)
 {
     switch (begin(disk, VIRTUAL_SYNC)) {
     case GOES_ON:
@@ -262,8 +262,8 @@ static int table_rename(struct file_system *system, const char *from, const char
     return explained(number, explanation, from, "rename it");
 }
 
-static int table_sync_directory(struct file_system *system, const char *path,
-                                struct explanation *explanation)
+[[nodiscard]] static int table_sync_directory(struct file_system *system, const char *path,
+                                              struct explanation *explanation)
 {
     return explained(virtual_sync_directory(disk_of(system)), explanation, path,
                      "make its names durable");

@@ -55,8 +55,8 @@ int virtual_read(struct virtual_disk *disk, const struct virtual_file *file, uin
 int virtual_write(struct virtual_disk *disk, struct virtual_file *file, uint64_t offset,
                   const uint8_t *bytes, uint64_t size);
 int virtual_truncate(struct virtual_disk *disk, struct virtual_file *file, uint64_t size);
-int virtual_sync(struct virtual_disk *disk, struct virtual_file *file);
-int virtual_sync_directory(struct virtual_disk *disk);
+[[nodiscard]] int virtual_sync(struct virtual_disk *disk, struct virtual_file *file);
+[[nodiscard]] int virtual_sync_directory(struct virtual_disk *disk);
 
 /* ENOENT. */
 int virtual_delete(struct virtual_disk *disk, const char *name);

@@ -103,7 +103,7 @@ static int file_truncate(sqlite3_file *base, sqlite3_int64 size)
                 SQLITE_IOERR_TRUNCATE);
 }
 
-static int file_sync(sqlite3_file *base, int flags)
+[[nodiscard]] static int file_sync(sqlite3_file *base, int flags)
 {
     struct open_file *file = (struct open_file *)base;
     int code = told(file->vfs, virtual_sync(file->vfs->disk, file->file), SQLITE_IOERR_FSYNC);
@@ -111,7 +111,7 @@ static int file_sync(sqlite3_file *base, int flags)
     (void)flags;
     /* As on unix: once, and whether it succeeds is not asked. */
     if (code == SQLITE_OK && file->sync_directory) {
-        virtual_sync_directory(file->vfs->disk);
+        (void)virtual_sync_directory(file->vfs->disk);
         file->sync_directory = false;
     }
     return code;

@@ -63,7 +63,7 @@ static int counting_visit(void *context, const struct gossip_record *record)
     return result;
 }
 
-static int run_save(struct store_call *call)
+[[nodiscard]] static int run_save(struct store_call *call)
 {
     int result = call->inner->ops->save(call->inner, call->records, call->count);
 
@@ -132,8 +132,8 @@ static int wrapped_load(struct gossip_store *store, gossip_record_visit *visit, 
         store, (struct store_call){.kind = GOSSIP_STORE_LOAD, .visit = visit, .context = context});
 }
 
-static int wrapped_save(struct gossip_store *store, const struct gossip_record *records,
-                        size_t count)
+[[nodiscard]] static int wrapped_save(struct gossip_store *store,
+                                      const struct gossip_record *records, size_t count)
 {
     return hand_on(
         store, (struct store_call){.kind = GOSSIP_STORE_SAVE, .records = records, .count = count});

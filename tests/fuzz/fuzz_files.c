@@ -93,8 +93,8 @@ static void look_at_marker(const uint8_t *bytes, size_t size)
     assert(error == GOSSIP_OK);
     if (marker.crashes == 0)
         return; /* None, or one that is damaged. */
-    marker_write(&file.base, "marker", &marker, &explanation);
-    assert(file.is_written);
+    error = marker_write(&file.base, "marker", &marker, &explanation);
+    assert(error == GOSSIP_OK && file.is_written);
 }
 
 static void look_at_state(const uint8_t *bytes, size_t size)

@@ -225,7 +225,7 @@ static void crash_at_every_operation(const char *to_old, const struct migration 
             snprintf(story, sizeof(story), "crash at operation %" PRIu64, at);
             virtual_disk_crash_at(disk, at);
             if (open_store(disk, explanation, &store) == GOSSIP_OK) {
-                sqlite_store_empty_log(store); /* A write keeps the new tables. */
+                (void)sqlite_store_empty_log(store); /* A write keeps the new tables. */
                 store->ops->close(store);
             }
             crashed = virtual_disk_is_crashed(disk);

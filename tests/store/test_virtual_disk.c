@@ -743,7 +743,7 @@ static uint64_t ordeal(uint64_t seed)
         if (i % 4 == 0)
             sync_file(disk, name);
         if (i % 11 == 0)
-            virtual_sync_directory(disk);
+            (void)virtual_sync_directory(disk);
         if (i % 13 == 0)
             crash(disk, (enum virtual_damage)(i / 13 % VIRTUAL_DAMAGES));
     }

@@ -41,6 +41,7 @@ rules = {
   'headers': [compiler],
   'layout': [],
   'limits': [],
+  'nodiscard': [],
   'links': [],
   'mapped': [],
   'museum': [gossip_static, gossip_command],

@@ -117,7 +117,7 @@ int book_read(const struct directory *directory, struct invite_book *ret_book)
     return error;
 }
 
-static bool save(struct invite_book *book)
+[[nodiscard]] static bool save(struct invite_book *book)
 {
     struct text text = {0};
     char line[LINE_SIZE];

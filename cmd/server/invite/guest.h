@@ -42,7 +42,7 @@ void guest_try_url(const struct guest *guest);
  * node's own, after which the next key is forgotten. Both print an error: for the second it begins
  * with what.
  */
-int guest_save_inviter(const struct guest *guest);
+[[nodiscard]] int guest_save_inviter(const struct guest *guest);
 int guest_replace_key(const struct directory *directory, const struct gossip_identity *identity,
                       const char *what);
 

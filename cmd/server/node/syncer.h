@@ -24,12 +24,12 @@ struct syncer {
 };
 
 /* Calls sync(file), and returns its result. */
-int syncer_run(struct syncer *syncer, int (*sync)(void *file), void *file);
+[[nodiscard]] int syncer_run(struct syncer *syncer, int (*sync)(void *file), void *file);
 
 /* The same in the thread. The first returns false, and does nothing, if the last sync was quick or
  * there is no thread. Otherwise call the second, which waits for the result. */
 bool syncer_begin(struct syncer *syncer, int (*sync)(void *file), void *file);
-int syncer_end(struct syncer *syncer);
+[[nodiscard]] int syncer_end(struct syncer *syncer);
 
 void syncer_close(struct syncer *syncer);
 

@@ -29,8 +29,8 @@ enum exit_code results_write(const struct results *results, const char *name,
                              const struct text *text);
 
 /* Writes one file, and clears text. Returns the first error: code, or that of this file. */
-enum exit_code results_save(const struct results *results, enum exit_code code, const char *name,
-                            struct text *text);
+[[nodiscard]] enum exit_code results_save(const struct results *results, enum exit_code code,
+                                          const char *name, struct text *text);
 
 /* Makes latest point to the directory, and complains on an error. If the directory is empty because
  * nothing could be written, removes it instead, and then there is no results->directory any more.

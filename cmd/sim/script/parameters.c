@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,7 +228,7 @@ static const char *put_multiple(struct expansion *expansion, const char *at, con
         uint64_t factor = 0;
 
         is_good = read_factor(expansion, &at, &factor) &&
-                  (divides ? factor > 0 : !__builtin_mul_overflow(amount, factor, &amount));
+                  (divides ? factor > 0 : !ckd_mul(&amount, amount, factor));
         if (is_good && divides)
             amount /= factor;
     }

@@ -68,7 +68,7 @@ struct batcher {
 enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag);
 
 /* Sends the rows that wait. */
-enum exit_code batcher_flush(struct batcher *batcher);
+[[nodiscard]] enum exit_code batcher_flush(struct batcher *batcher);
 
 /* Sends them, and then this row alone, which waits for so many other members. */
 enum exit_code batcher_send(struct batcher *batcher, const struct batch_row *row, uint64_t tag,

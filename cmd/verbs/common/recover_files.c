@@ -19,7 +19,7 @@ static const char *const endings[] = {"",        "-wal",      "-shm",        "-j
 
 enum { ENDING_COUNT = sizeof(endings) / sizeof(endings[0]), NAME_SIZE = 128 };
 
-static enum exit_code sync_directory(const struct directory *directory)
+[[nodiscard]] static enum exit_code sync_directory(const struct directory *directory)
 {
     return file_sync_names(directory->descriptor)
                ? EXIT_OK

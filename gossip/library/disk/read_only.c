@@ -81,7 +81,7 @@ int read_only_begin(struct gossip *gossip, bool is_floor)
 /* Saves the start for which there was no room, as if the node started now. If there is still no
  * room, the old node stays. If the boot was saved and only the side file was not, the boot is not
  * counted twice. */
-static int save_start_late(struct gossip *gossip)
+[[nodiscard]] static int save_start_late(struct gossip *gossip)
 {
     struct gossip_node *unsaved = gossip->node;
     struct lasting lasting = unsaved->lasting;

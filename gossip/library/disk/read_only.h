@@ -30,6 +30,6 @@ void read_only_tell(struct gossip *gossip, bool is_full);
 
 /* Saves on a full disk that a member is back, from the room that is held for pruning. Otherwise the
  * next start would count on from the member's old absence, and give it up too early. */
-int read_only_save_returns(struct gossip *gossip);
+[[nodiscard]] int read_only_save_returns(struct gossip *gossip);
 
 #endif

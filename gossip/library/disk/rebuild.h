@@ -11,7 +11,7 @@
 int rebuild_make_node(struct gossip *gossip, uint64_t boot_count, const struct lasting *lasting);
 
 /* Saves what the start of the node has made: its boot, and what it found out about the store. */
-int rebuild_save_start(struct gossip *gossip);
+[[nodiscard]] int rebuild_save_start(struct gossip *gossip);
 
 /* Replaces a node that is ahead of its store by a new one, made from the store. Of the old node's
  * batch, nothing but requests for events has been sent. If this fails, the old node stays, marked

@@ -11,7 +11,7 @@
 
 /* Saves the first delivery number that may have changed because the store was set back; 0: none.
  * FULL, IO, DAMAGED, NOMEM. */
-int consumer_save(struct gossip *gossip, uint64_t set_back);
+[[nodiscard]] int consumer_save(struct gossip *gossip, uint64_t set_back);
 
 /* At a start, before anything is saved: checks that options.after is a number of this store.
  * SET_BACK, IO, DAMAGED. */

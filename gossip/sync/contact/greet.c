@@ -85,7 +85,7 @@ bool greet_token_fits(struct gossip_node *node, uint32_t number,
     return false;
 }
 
-static int save_address(struct gossip_node *node, struct peer *peer)
+[[nodiscard]] static int save_address(struct gossip_node *node, struct peer *peer)
 {
     struct gossip_record record = {.kind = GOSSIP_RECORD_PEER};
 
