@@ -43,7 +43,6 @@ enum gossip_limit {
     GOSSIP_NAME_MAX = 32,               /* Bytes of a node's name. */
     GOSSIP_RECORD_MAX = 8192,           /* Bytes of a signed record. */
     GOSSIP_EVICTION_EPOCHS_MAX = 64,    /* Epochs that one record of an eviction names. */
-    GOSSIP_RESTORABLE_EPOCHS = 48,      /* Only 0.3.0 opens no more than so many. */
 
     /* What one node publishes, unless it is configured otherwise. */
     GOSSIP_PAYLOAD_DEFAULT = 65536,

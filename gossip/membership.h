@@ -67,18 +67,16 @@ struct gossip_member {
 #define GOSSIP_EXPIRE_AFTER(seconds) ((unsigned)(seconds) << 8)
 
 /* Add this too, and the member is removed only gossip_options.absent_ms after that. Until then it
- * can return. Versions before 0.4.0 ignore it. */
+ * can return. */
 #define GOSSIP_MAY_RETURN 0x80U
 
-/* A right in place of GOSSIP_RIGHT_EVICT: to remove members that expire, and nothing else. Versions
- * before 0.3.0 take it for the right to evict. */
+/* A right in place of GOSSIP_RIGHT_EVICT: to remove members that expire, and nothing else. */
 #define GOSSIP_RIGHT_REMOVE (GOSSIP_RIGHT_EVICT | 4U)
 
 /* Like gossip_identity_create(), for a member that writes only keys under a prefix, and events
  * without a key. Other publications have the result PERMISSION, and no node takes them. writes is
  * that prefix, which ends in a separator such as /; or "none", or "all". Name and prefix have at
- * most 46 bytes together. A limited member may expire, but has no rights. First see that each
- * gossip_member has version 0.4.0 or later: older nodes stop at its events. INVALID, IO, NOMEM. */
+ * most 46 bytes together. A limited member may expire, but has no rights. INVALID, IO, NOMEM. */
 int gossip_identity_create_limited(const struct gossip_cluster *cluster, const char *name,
                                    unsigned rights, const char *writes, struct gossip_time *time,
                                    struct gossip_identity **ret_identity);

@@ -23,14 +23,11 @@ int gossip_cluster_create_next(const struct gossip_cluster *cluster, struct goss
  * way to others, after the next gossip_run() that leaves the node able to write. Repeating the call
  * is harmless. Keep the replaced keys: if a restore undoes renewals, repeat each in turn.
  *
- * Nodes of 0.1.0 cannot follow, so each member must have told its version: call
- * gossip_members_ask() and run the node first. With trusts_silent, members that have told nothing
- * count as new enough. OLD (a member runs 0.1.0), NOT_FOUND (a member has not told), RENEWED (next
- * does not follow a current key), FOREIGN (another cluster), INVALID (a first key), LIMIT, EVICTED,
+ * OLD (a member is known to be too old, and force is not set), RENEWED (next does not follow a
+ * current key), FOREIGN (another cluster), INVALID (a first key), LIMIT, EVICTED,
  * LEFT, FULL, and the errors of gossip_run().
  */
-int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *next,
-                         bool trusts_silent);
+int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *next, bool force);
 
 /* How often the cluster's key has been renewed, as far as this node knows. */
 uint32_t gossip_generation(const struct gossip *gossip);

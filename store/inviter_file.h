@@ -1,6 +1,6 @@
 /*
  * What an invited node keeps of its inviter. DIRECTORY_INVITER has one address a line, and on top
- * the one that answered. Versions before 0.6.0 read only that line, and wrote no other.
+ * the one that answered.
  */
 #ifndef STORE_INVITER_FILE_H
 #define STORE_INVITER_FILE_H

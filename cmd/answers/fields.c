@@ -94,40 +94,37 @@ const struct json_field join_fields[] = {
     {0},
 };
 
-/* JSON and metrics were released in different orders, which the turns keep. A new row can have 0.
- */
-#define COUNTER(member, turn_, name_, help_)                                                       \
-    JSON_FIELD(struct gossip_stats, #member, member), .turn = (turn_), METRIC(name_, help_)
+#define COUNTER(member, name_, help_)                                                              \
+    JSON_FIELD(struct gossip_stats, #member, member), METRIC(name_, help_)
 
 const struct json_field counter_fields[] = {
-    {COUNTER(published, 0, "gossip_events_published_total", "Own events written.")},
-    {COUNTER(delivered, 0, "gossip_events_delivered_total", "Events of others delivered.")},
-    {COUNTER(commits, 5, "gossip_commits_total", "Commits that saved anything.")},
-    {COUNTER(exchanges, 5, "gossip_exchanges_total", "Exchanges that this node has started.")},
-    {COUNTER(in_step, 5, "gossip_exchanges_in_step_total", "Exchanges that found no difference.")},
-    {COUNTER(pulls, 5, "gossip_pulls_total", "Requests for events.")},
-    {COUNTER(pulls_whole, 5, "gossip_pulls_whole_total",
+    {COUNTER(published, "gossip_events_published_total", "Own events written.")},
+    {COUNTER(delivered, "gossip_events_delivered_total", "Events of others delivered.")},
+    {COUNTER(commits, "gossip_commits_total", "Commits that saved anything.")},
+    {COUNTER(exchanges, "gossip_exchanges_total", "Exchanges that this node has started.")},
+    {COUNTER(in_step, "gossip_exchanges_in_step_total", "Exchanges that found no difference.")},
+    {COUNTER(pulls, "gossip_pulls_total", "Requests for events.")},
+    {COUNTER(pulls_whole, "gossip_pulls_whole_total",
              "Requests for events that were answered completely.")},
-    {COUNTER(datagrams_sent, 5, "gossip_datagrams_sent_total", "Datagrams sent.")},
-    {COUNTER(bytes_sent, 5, "gossip_sent_bytes_total",
+    {COUNTER(datagrams_sent, "gossip_datagrams_sent_total", "Datagrams sent.")},
+    {COUNTER(bytes_sent, "gossip_sent_bytes_total",
              "Bytes of datagrams sent, without the headers of UDP and IP.")},
-    {COUNTER(bytes_received, 5, "gossip_received_bytes_total",
+    {COUNTER(bytes_received, "gossip_received_bytes_total",
              "Bytes of datagrams received, without the headers of UDP and IP.")},
-    {COUNTER(held_events, 4, "gossip_held_events", "Events that wait for their causes.")},
-    {COUNTER(held_bytes, 4, "gossip_held_bytes", "Memory of events that wait.")},
-    {COUNTER(runs_held, 4, "gossip_runs", "Series of events that are incomplete or early.")},
-    {COUNTER(runs_bytes, 4, "gossip_runs_bytes", "Memory of such series.")},
-    {COUNTER(dropped, 0, "gossip_events_dropped_total",
+    {COUNTER(held_events, "gossip_held_events", "Events that wait for their causes.")},
+    {COUNTER(held_bytes, "gossip_held_bytes", "Memory of events that wait.")},
+    {COUNTER(runs_held, "gossip_runs", "Series of events that are incomplete or early.")},
+    {COUNTER(runs_bytes, "gossip_runs_bytes", "Memory of such series.")},
+    {COUNTER(dropped, "gossip_events_dropped_total",
              "Waiting events dropped for lack of room; the node asks for them again.")},
-    {COUNTER(ahead_stamps, 0, "gossip_events_ahead_total",
+    {COUNTER(ahead_stamps, "gossip_events_ahead_total",
              "Events with a stamp too far in the future.")},
-    {COUNTER(contested, 0, "gossip_events_contested",
+    {COUNTER(contested, "gossip_events_contested",
              "Delivered events that no longer count: their author forked or was evicted.")},
-    {COUNTER(forks_proven, 3, "gossip_forks_proven_total",
-             "Proofs of forks, made here or received.")},
-    {COUNTER(poisonous, 2, "gossip_events_poisonous",
+    {COUNTER(forks_proven, "gossip_forks_proven_total", "Proofs of forks, made here or received.")},
+    {COUNTER(poisonous, "gossip_events_poisonous",
              "Events that are skipped because they have ended the process.")},
-    {COUNTER(reissued, 1, "gossip_events_reissued_total",
+    {COUNTER(reissued, "gossip_events_reissued_total",
              "Own lost events written again in a new epoch.")},
     {0},
 };

@@ -12,7 +12,7 @@
 enum { PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1 };
 
 /* What people read of a member, in every verb and on the live page: docs/how-to/live.md. JSON and
- * metrics have their own, released words. */
+ * metrics have their own words. */
 enum shown_state {
     SHOWN_ALIVE,
     SHOWN_INDIRECT,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cmd/answers/health.h"
+#include "gossip/base/version.h"
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
@@ -200,12 +201,11 @@ bool members_has_overstepped(const struct subject *subject, size_t index)
            member.has_overstepped;
 }
 
-bool members_is_before_0_3(const struct subject *subject, size_t index)
+bool members_is_too_old(const struct subject *subject, size_t index)
 {
     struct gossip_member member;
 
-    return takes_part(subject, index, &member) && member.version != 0 &&
-           member.version < GOSSIP_VERSION_NUMBER(0, 3, 0);
+    return takes_part(subject, index, &member) && version_is_too_old(member.version);
 }
 
 const char *members_next(const struct subject *subject, members_test *test, const uint8_t *except,

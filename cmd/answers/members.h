@@ -26,7 +26,7 @@ members_test members_is_unheard;       /* It takes part, and does not answer her
 members_test members_is_out_of_reach;  /* Nor do others hear it. */
 members_test members_lacks_revocation; /* As in struct gossip_member. */
 members_test members_has_overstepped;  /* Likewise, and it takes part. */
-members_test members_is_before_0_3;    /* It takes part, and has told such a version. */
+members_test members_is_too_old;       /* It takes part, and has told such a version. */
 
 /* Finds the next peer that passes test, other than except (which may be NULL). Start with *index =
  * 0. Returns its name, or NULL at the end. */

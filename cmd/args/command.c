@@ -78,22 +78,21 @@ const struct command_option *command_find_option(const struct command *command, 
     return option == &help || option == &json ? NULL : option;
 }
 
-/* An abbreviation means the oldest option that begins with it: `log --d` meant --dir before there
- * was --dot. Returns NULL if several are as old. */
+/* The only option that begins with start; NULL if none does, or several do. */
 static const struct command_option *find_abbreviated(const struct command *command,
                                                      const char *start, size_t size)
 {
     const struct command_option *found = NULL;
     const struct command_option *option;
-    bool is_only = false;
 
     for (size_t i = 0; (option = option_at(command, i)) != NULL; i++) {
-        if (strncmp(option->name, start, size) != 0 || (found && option->since > found->since))
+        if (strncmp(option->name, start, size) != 0)
             continue;
-        is_only = !found || option->since < found->since;
+        if (found)
+            return NULL;
         found = option;
     }
-    return is_only ? found : NULL;
+    return found;
 }
 
 bool command_is_help(const char *word)
@@ -123,11 +122,32 @@ static const char *short_usage(const struct command *command)
     return command->usage ? command->usage : "[--dir D] [OPTION]...";
 }
 
+/* Refuses word if several options begin with it, and names them. */
+static bool refuse_ambiguous(struct command_line *line, const char *word)
+{
+    size_t size = word[1] == '-' && !line->is_of_program ? strcspn(word + 2, "=") : 0;
+    const struct command_option *option;
+    struct text names = {0};
+    size_t count = 0;
+
+    for (size_t i = 0; size > 0 && (option = option_at(line->command, i)) != NULL; i++) {
+        if (strncmp(option->name, word + 2, size) == 0)
+            text_print(&names, "%s--%s", count++ > 0 ? ", " : "", option->name);
+    }
+    if (count > 1)
+        command_line_refuse(line, "%.*s is short for several options; write one out: %s",
+                            (int)size + 2, word, names.failed ? "" : names.data);
+    text_clear(&names);
+    return count > 1;
+}
+
 static void refuse_option(struct command_line *line, const char *word)
 {
     const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
     bool is_prefix = strstr(word, "-prefix") || strstr(word, "-recurse");
 
+    if (!find_named(line, word) && refuse_ambiguous(line, word))
+        return;
     if (word[1] != '-' && find_exact(line->command, word + 1, strlen(word + 1)))
         command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
     else if (strcmp(line->command->name, "get") == 0 && is_prefix)

@@ -38,10 +38,7 @@ struct command_line;
 typedef void option_reader(struct command_line *line, void *field);
 
 struct command_option {
-    const char *name; /* NULL ends the list. */
-    /* The minor version that brought it, if its verb is older. It takes no abbreviation from
-     * options that were there before. */
-    unsigned since;
+    const char *name;  /* NULL ends the list. */
     bool repeats;      /* It may be given several times, or its verb refuses that. */
     bool merges;       /* Its values in a configuration file stay beside those given later. */
     const char *value; /* What help calls the option's value; NULL: it has none. */

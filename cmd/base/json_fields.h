@@ -30,10 +30,7 @@ struct json_field {
     const char *const *words; /* What to write for each value of an enum or a flag. */
     const char *metric;       /* NULL: the number is no metric. */
     const char *help;
-    unsigned turn; /* Metrics come by their turns, and within one in the order of the table. */
 };
-
-enum { JSON_FIELD_TURNS = 8 };
 
 /* Begins a row. The compiler finds the kind, so it cannot differ from the member's type. */
 /* clang-format off */

@@ -350,7 +350,6 @@ static enum exit_code run(struct command_line *line)
 static const struct command_option options[] = {
     {.name = "verbose",
      OPTION_FLAG(struct dev, is_verbose),
-     .since = 8,
      .text = "also -v: show the nodes' digest exchanges, pulls and saved clocks on standard error"},
     {.name = NULL},
 };

@@ -90,8 +90,6 @@ static enum exit_code run(struct command_line *line)
     if (!command_line_read(line, &options) || !command_line_check(line, 1, 1))
         return line->code;
     code = directory_cluster_text(line->directory, options.cluster, key);
-    if (code == EXIT_OK && options.after)
-        code = ask_check_option(line->directory, "--after");
     if (code == EXIT_OK)
         code = evict(line, &options, key);
     gossip_wipe(key, sizeof(key));
@@ -101,7 +99,6 @@ static enum exit_code run(struct command_line *line)
 static const struct command_option options[] = {
     {.name = "after",
      OPTION_TEXT(struct evict_options, after),
-     .since = 4,
      .value = "EVENT",
      .text = "keep only EVENT and the member's events that it had seen; --after none keeps no "
              "event. The "
@@ -115,10 +112,7 @@ static const struct command_option options[] = {
     {.name = "force",
      OPTION_FLAG(struct evict_options, force),
      .text = "allow the node to evict itself"},
-    {.name = "yes",
-     OPTION_FLAG(struct evict_options, yes),
-     .since = 3,
-     .text = "do not ask on a terminal"},
+    {.name = "yes", OPTION_FLAG(struct evict_options, yes), .text = "do not ask on a terminal"},
     {.name = NULL},
 };
 

@@ -9,7 +9,6 @@
 
 struct export_options {
     const char *author;
-    bool is_unsigned;
 };
 
 static enum exit_code run(struct command_line *line)
@@ -20,7 +19,6 @@ static enum exit_code run(struct command_line *line)
     if (!command_line_read(line, &options) || !command_line_check(line, 0, 1))
         return line->code;
     ask_add(&question, "author", options.author);
-    ask_add_number(&question, "unsigned", options.is_unsigned);
     if (line->count > 0 && strcmp(line->arguments[0], "-") != 0)
         question.out = line->arguments[0];
     if (!question.out && isatty(STDOUT_FILENO)) {
@@ -36,10 +34,6 @@ static const struct command_option export_options[] = {
      .value = "A",
      .offers = OFFER_AUTHOR,
      .text = "only events of A, in all its epochs (n1#ab12: in that one)"},
-    {.name = "unsigned",
-     OPTION_FLAG(struct export_options, is_unsigned),
-     .since = 3,
-     .text = "do not sign that the file is complete, so that versions before 0.3.0 can read it"},
     {.name = NULL},
 };
 
@@ -49,7 +43,7 @@ const struct command command_export = {
     .is_long = true,
     .offers = OFFER_FILE,
     .summary = "write events to a file that anybody can verify",
-    .usage = "[--dir D] [--author A] [--unsigned] [FILE]",
+    .usage = "[--dir D] [--author A] [FILE]",
     .text =
         "Writes the node's events to FILE, which must not exist, or to standard output, with all\n"
         "signatures: anybody can verify the file with the cluster's public key alone. The node\n"

@@ -202,12 +202,10 @@ static const struct command_option get_options[] = {
      .text = "of several values take the newest, which is the same at every node that has them"},
     {.name = "history",
      OPTION_FLAG(struct get_options, history),
-     .since = 5,
      .text = "list the key's stored puts and deletes, the last first, with their names for `gossip "
              "undo`"},
     {.name = "event",
      OPTION_TEXT(struct get_options, event),
-     .since = 6,
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "print the value that this event has put, also an old one; --history shows the names"},

@@ -460,12 +460,8 @@ static enum exit_code run(struct command_line *line)
 static const struct command_option import_options[] = {
     {.name = "drop-values",
      OPTION_FLAG(struct source, may_drop),
-     .since = 2,
      .text = "take the file's floor even if it lacks values that this node has"},
-    {.name = "yes",
-     OPTION_FLAG(struct source, is_confirmed),
-     .since = 3,
-     .text = "do not ask on a terminal"},
+    {.name = "yes", OPTION_FLAG(struct source, is_confirmed), .text = "do not ask on a terminal"},
     {.name = "check",
      OPTION_FLAG(struct source, is_only_checked),
      .text =

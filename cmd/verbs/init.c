@@ -133,7 +133,6 @@ static enum exit_code tell(const struct new_node *node, bool json)
 
 #define SMALL_PAGES_OPTION                                                                         \
     {.name = "small-pages",                                                                        \
-     .since = 4,                                                                                   \
      .text = "for flash memory: a commit writes half as much, and the store is a little larger"}
 
 static bool wants_small_pages(const struct command_line *line)
@@ -190,7 +189,6 @@ static const struct command_option init_options[] = {
      .text = "join the cluster whose key is in KEYFILE"},
     {.name = "rights",
      OPTION_BY(rights_read_option, struct init_options, rights),
-     .since = 2,
      .value = "LIST",
      .offers = OFFER_WORDS,
      .words = "admit evict remove admit,evict admit,remove",

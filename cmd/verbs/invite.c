@@ -70,14 +70,7 @@ static enum exit_code run(struct command_line *line)
     if (options.revoked)
         return revoke_one(line, options.revoked);
     question.plain = !line->json;
-    if (options.writes) {
-        enum exit_code code = ask_check_option(line->directory, "--writes");
-
-        if (code != EXIT_OK)
-            return code;
-        ask_add(&question, "writes", options.writes);
-        question.retry_ms = ASK_RETRY_MS; /* Members may have yet to tell their versions. */
-    }
+    ask_add(&question, "writes", options.writes);
     if (!options.lists) {
         question.method = "POST";
         question.unsure = "an invitation may be open that nobody has: see `gossip invite --list`";
@@ -104,13 +97,11 @@ static const struct command_option options[] = {
     {.name = "expire-after",
      OPTION_AMOUNT(struct invite_options, expiry_ms, MEASURE_TIME, 0, 1,
                    UINT64_C(1000) * EXPIRY_MAX_S),
-     .since = 3,
      .value = "TIME",
      .text =
          "remove each of its members once no node has heard it for so long, up to 194d (never)"},
     {.name = "may-return",
      OPTION_FLAG(struct invite_options, may_return),
-     .since = 4,
      .text = "remove an expired member only --absent-after later; until then it returns by itself"},
     {.name = "address",
      .repeats = true,
@@ -128,13 +119,11 @@ static const struct command_option options[] = {
              "cluster's key (none)"},
     {.name = "writes",
      OPTION_TEXT(struct invite_options, writes),
-     .since = 4,
      .value = "PREFIX",
      .text = "let the new nodes put and delete only keys under PREFIX, such as shops/7/; or none, "
              "or all. Needed once the cluster has a limited member (all)"},
     {.name = "cluster",
      OPTION_TEXT(struct invite_options, cluster),
-     .since = 3,
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key; the node holds it in memory, until the invitation ends or "

@@ -62,8 +62,6 @@ static enum exit_code run_publish(struct command_line *line)
             "the event may or may not be written: publish it again with the same key";
     code = input_read_token(options.seen, &cursor);
     question->seen = cursor.data;
-    if (code == EXIT_OK && question->received_by > 0)
-        code = ask_check_option(line->directory, "--received-by");
     if (code == EXIT_OK && options.lines)
         code = publish_lines(line->directory, question);
     else if (code == EXIT_OK)
@@ -85,14 +83,12 @@ static const struct command_option publish_options[] = {
              "written, and say which"},
     {.name = "seen",
      OPTION_TEXT(struct publishing, seen),
-     .since = 2,
      .value = "CURSOR",
      .text = "what the writer had been shown: a cursor of `watch` or `clock --token`, or @FILE "
              "with one; or events, as n1:3"},
     ASK_RECEIVED_BY_OPTION(struct publishing),
     {.name = "timeout",
      ASK_TIMEOUT(struct publishing),
-     .since = 2,
      .value = "TIME",
      .text = "how long to wait for events of CURSOR that are not here yet, and for K members "
              "(default 10s)"},

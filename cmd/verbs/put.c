@@ -93,13 +93,7 @@ static bool check_condition(const struct writing *writing)
 
 static enum exit_code check_node(const struct writing *writing)
 {
-    if (!check_condition(writing))
-        return writing->line->code;
-    if (writing->if_match || writing->if_absent)
-        return ask_check_option(writing->line->directory, "conditions");
-    if (writing->question.received_by > 0)
-        return ask_check_option(writing->line->directory, "--received-by");
-    return writing->ttl_ms > 0 ? ask_check_option(writing->line->directory, "--ttl") : EXIT_OK;
+    return check_condition(writing) ? EXIT_OK : writing->line->code;
 }
 
 static enum exit_code run_put(struct command_line *line)
@@ -168,9 +162,9 @@ static enum exit_code run_delete(struct command_line *line)
 
 /* clang-format off */
 #define WRITING_OPTIONS \
-    {.name = "if-match", OPTION_TEXT(struct writing, if_match), .value = "C", .since = 5, \
+    {.name = "if-match", OPTION_TEXT(struct writing, if_match), .value = "C", \
      .text = "write only if the key still has the context C at this node, else exit with 5"}, \
-    {.name = "complete", OPTION_FLAG(struct writing, question.wants_complete), .since = 6, \
+    {.name = "complete", OPTION_FLAG(struct writing, question.wants_complete), \
      .text = "never judge the condition while the node lacks its values; a restarted node that " \
              "hears nobody counts as having them after --alone-after, so `gossip wait caught-up` first"}, \
     {.name = "context", OPTION_TEXT(struct writing, context), .value = "C", \
@@ -178,7 +172,7 @@ static enum exit_code run_delete(struct command_line *line)
              "from a file"}, \
     {.name = "seen", OPTION_TEXT(struct writing, seen), .value = "CURSOR", \
      .text = "as for publish; without --context, replace only the values that CURSOR covers"}, \
-    {.name = "failover", OPTION_FLAG(struct writing, fails_over), .since = 3, \
+    {.name = "failover", OPTION_FLAG(struct writing, fails_over), \
      .text = "write even if the context or cursor names events that are not here; such values " \
              "conflict with this one when they arrive"}, \
     {.name = "once", OPTION_BY(read_once, struct writing, once), .value = "ID", \
@@ -198,13 +192,11 @@ static const struct command_option put_options[] = {
      .text = "take the value from FILE, byte for byte, instead of VALUE"},
     {.name = "ttl",
      OPTION_AMOUNT(struct writing, ttl_ms, MEASURE_TIME, 0, 1, GOSSIP_TTL_MAX_MS),
-     .since = 3,
      .value = "TIME",
      .text = "delete this value once a node has held it for so long, such as 30s; put it again to "
              "renew it. This is no lease: it may stay longer"},
     {.name = "if-absent",
      OPTION_FLAG(struct writing, if_absent),
-     .since = 5,
      .text = "write only if the key has no value at this node, else exit with 5"},
     WRITING_OPTIONS,
     {.name = NULL},
@@ -213,17 +205,14 @@ static const struct command_option put_options[] = {
 static const struct command_option delete_options[] = {
     {.name = "prefix",
      OPTION_TEXT(struct writing, prefix),
-     .since = 3,
      .value = "PREFIX",
      .offers = OFFER_KEY,
      .text = "instead of KEY, delete each key that begins with PREFIX; this is not atomic"},
     {.name = "all",
      OPTION_FLAG(struct writing, is_all),
-     .since = 3,
      .text = "the same for all keys; needs --dir or GOSSIP_DIR"},
     {.name = "check",
      OPTION_FLAG(struct writing, only_checks),
-     .since = 5,
      .text = "with these two: write nothing, count the keys, and show the first ones"},
     WRITING_OPTIONS,
     {.name = NULL},

@@ -77,8 +77,8 @@ const struct command command_remove = {
         "stolen key use `gossip evict`, also after this command.\n",
     .notes =
         "NAME is as for `gossip evict`; up to 200 at once. If one is unknown, none is removed.\n"
-        "Nodes before 0.3.0 pass a removal on but ignore it; the command names them. It also\n"
-        "names the members that lack the removal; `gossip wait revocations` waits for those.\n",
+        "The command names the members that lack the removal; `gossip wait revocations` waits for "
+        "those.\n",
     .json = "{\"removed\":[{\"name\":\"n2\",\"key\":\"64 hex "
             "digits\"}],\"too_old\":[],\"repeated\":false,\"lacking\":[]}",
     .options = options,

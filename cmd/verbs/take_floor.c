@@ -25,7 +25,6 @@ static enum exit_code run(struct command_line *line)
 static const struct command_option options[] = {
     {.name = "force",
      OPTION_FLAG(struct take_options, force),
-     .since = 4,
      .text = "also from a limited member, which can then change any value"},
     {.name = NULL},
 };

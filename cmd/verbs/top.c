@@ -197,8 +197,6 @@ static void read_answer(struct top *top)
         set_trouble(top, "a proxy or another server refuses the request, and not the node");
     } else if (size < 0 || body.failed || !body.data) {
         set_trouble(top, "the node's answer broke off");
-    } else if (head.status == 404) {
-        set_trouble(top, "the node is older than this command: restart it");
     } else if (head.status != 200) {
         bool is_told = json_read_error(body.data, body.size, &error) && !error.failed;
 

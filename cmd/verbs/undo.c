@@ -397,13 +397,11 @@ static enum exit_code run(struct command_line *line)
 static const struct command_option options[] = {
     {.name = "key",
      OPTION_BY(keyed_read_prefix, struct undoing, prefix),
-     .since = 5,
      .value = "PREFIX",
      .offers = OFFER_KEY,
      .text = "only keys that begin with PREFIX"},
     {.name = "yes",
      OPTION_FLAG(struct undoing, writes),
-     .since = 5,
      .text = "make a new plan, and carry it out"},
     ASK_COMPLETE_OPTION(struct undoing),
     KEYED_TIMEOUT_OPTION(struct undoing,

@@ -138,7 +138,6 @@ static enum exit_code run(struct command_line *line)
     follower.directory = line->directory;
     follower.reconnects = question->outlasts = viewing.reconnects;
     ask_add(question, "prefix", follower.prefix);
-    /* An older node names only the first argument that it does not know. */
     ask_add_number(question, "alive", viewing.only_alive);
     ask_add_number(question, "dump", !viewing.follows);
     ask_add_number(question, "complete", viewing.wants_complete && !viewing.program.words);
@@ -157,7 +156,6 @@ static const struct command_option options[] = {
      .text = "go on with each change; needs a running node"},
     {.name = "unsorted",
      OPTION_FLAG(struct viewing, is_unsorted),
-     .since = 4,
      .text = "list keys in any order, which is faster; pruning waits meanwhile"},
     {.name = "cursor",
      OPTION_TEXT(struct viewing, file),
@@ -166,29 +164,23 @@ static const struct command_option options[] = {
      .text = "keep the position in FILE, and the next time show only what has changed since"},
     {.name = "complete",
      OPTION_FLAG(struct viewing, wants_complete),
-     .since = 4,
      .text = "print current only when the node has its values, and wait for that"},
     {.name = "alive",
      OPTION_FLAG(struct viewing, only_alive),
-     .since = 10,
      .text = "leave out the values whose writer's node is down; needs a running node, and "
              "waits up to ten periods after its start, whatever the timeout"},
     {.name = "no-renewals",
      OPTION_FLAG(struct viewing, skips_renewals),
-     .since = 4,
      .text = "leave out a key that was written again with the same values and ttl"},
     {.name = "clock",
      OPTION_FLAG(struct viewing, shows_clock),
-     .since = 6,
      .text = "add a clock to each line current: your copy has every write that it covers"},
     {.name = "reconnect",
      OPTION_FLAG(struct viewing, reconnects),
-     .since = 6,
      .text = "with --follow: if the node ends or is not running yet, wait for it"},
-    PROGRAM_PAUSE_OPTION(struct viewing, 6),
+    PROGRAM_PAUSE_OPTION(struct viewing),
     {.name = "tries",
      OPTION_COUNT(struct viewing, program.tries),
-     .since = 6,
      .value = "N",
      .text = "exit with 1 if COMMAND has failed N times in a row (never)"},
     ASK_BACKUP_OPTION(struct viewing),

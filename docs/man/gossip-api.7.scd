@@ -111,7 +111,6 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 
 *GET /v1/export*
 	All events as an archive, streamed. *author*: only those of one author.
-	*unsigned*: for versions before 0.3.0.
 
 *POST /v1/backup*
 	Starts a backup to the absolute path *file*.

@@ -1,16 +1,11 @@
 #include "gossip/base/hex.h"
 
+#include <sodium.h>
 #include <string.h>
 
 void hex_write(const uint8_t *bytes, size_t size, char *ret_digits)
 {
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < size; i++) {
-        *ret_digits++ = digits[bytes[i] >> 4];
-        *ret_digits++ = digits[bytes[i] & 15];
-    }
-    *ret_digits = '\0';
+    sodium_bin2hex(ret_digits, 2 * size + 1, bytes, size);
 }
 
 int hex_value(char digit)

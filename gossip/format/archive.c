@@ -10,7 +10,7 @@
 #include "gossip/base/typed.h"
 
 static const uint8_t magic[ARCHIVE_MAGIC_SIZE] = {'g', 's', 'p', 'a', 'r', 'c', 'h', '1'};
-/* Version 0.1.0 refuses this one before it imports anything. */
+/* An archive that has a floor begins so. */
 static const uint8_t pruned_magic[ARCHIVE_MAGIC_SIZE] = {'g', 's', 'p', 'a', 'r', 'c', 'h', '2'};
 
 /* The checksum of each block covers that of the block before. So no block can be left out, moved or

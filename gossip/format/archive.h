@@ -46,7 +46,7 @@ enum archive_voucher {
     ARCHIVE_SEAL = 1, /* The seal of that event. */
     ARCHIVE_CUT = 2,  /* The record that cut the author after that event. */
     ARCHIVE_LINK = 3, /* That record and the link of the next event. */
-    /* The rest of the chain up to a seal. Version 0.1.0 does not know this one. */
+    /* The rest of the chain up to a seal. */
     ARCHIVE_WITNESS = 4,
 };
 
@@ -105,7 +105,7 @@ int archive_write_run(struct archive_writer *writer, const struct archive_run *r
 int archive_write_author(struct archive_writer *writer, const uint8_t key[GOSSIP_KEY_SIZE],
                          const uint8_t epoch[GOSSIP_EPOCH_SIZE]);
 int archive_write_end(struct archive_writer *writer);
-/* An end at which a node signs all that is before. Versions before 0.3.0 refuse it. */
+/* An end at which a node signs all that is before. */
 int archive_write_signed_end(struct archive_writer *writer, const struct signer *signer,
                              bool has_all_authors);
 void archive_writer_clear(struct archive_writer *writer);
@@ -148,11 +148,6 @@ int archive_fault(struct archive_reader *reader, const char *format, ...)
 /* Like gossip_export_open(), but only for the events of some authors. */
 int archive_export(struct gossip *gossip, const uint32_t *authors, size_t count,
                    struct gossip_export **ret_export);
-
-/* An export is signed, unless a member is known to be too old to read that. Call these before
- * gossip_export_next(). */
-bool archive_export_is_signed(const struct gossip_export *archive);
-void archive_export_unsign(struct gossip_export *archive);
 
 /* Appends an event's body to the stream of a run, which grows as with writer_reserve(). NOMEM. */
 int archive_add_body(struct writer *stream, const uint8_t *body, size_t size);

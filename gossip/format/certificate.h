@@ -49,7 +49,7 @@ struct certificate {
 };
 
 /* The upper bits of rights are no rights: after so many seconds of silence the member is removed.
- * Nor is GOSSIP_MAY_RETURN, below them. Versions before 0.3.0 keep and ignore them all. */
+ * Nor is GOSSIP_MAY_RETURN, below them. */
 enum { EXPIRY_SHIFT = 8, EXPIRY_MAX_S = 0xffffff, RIGHTS_MASK = 0x7f };
 
 /* 0: the member does not expire. */

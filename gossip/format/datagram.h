@@ -28,7 +28,7 @@ enum message_kind {
     MESSAGE_ADDRESSES = 4,
     MESSAGE_HASHES_ASK = 5,
     MESSAGE_HASHES = 6,
-    MESSAGE_SPREAD = 7, /* Version 0.1.0 does not know this and the following ones. */
+    MESSAGE_SPREAD = 7,
     MESSAGE_HEARSAY = 8,
     MESSAGE_TREE = 9,
     MESSAGE_RELAY_ASK = 10, /* This one and the next have no fields. */
@@ -40,17 +40,17 @@ enum message_kind {
     MESSAGE_PAGE = 16,
     MESSAGE_RENEWALS_ASK = 17,
     MESSAGE_RENEWALS = 18,
-    MESSAGE_ACK = 19, /* Version 0.2.0 does not know this and the following ones. */
+    MESSAGE_ACK = 19,
     MESSAGE_PIECE = 20,
     MESSAGE_REPORT_ASK = 21,
     MESSAGE_REPORT = 22,
-    MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this and the following ones. */
+    MESSAGE_RECORD_SEARCH = 23,
     MESSAGE_BRANCH_ASK = 24,
     MESSAGE_BRANCH = 25,
-    MESSAGE_GOODBYE = 26, /* It has no fields. Version 0.5.0 knows no kind from it on. */
+    MESSAGE_GOODBYE = 26, /* It has no fields. */
     MESSAGE_FORWARD = 27,
     MESSAGE_TIME = 28,
-    /* Version 0.6.0 knows no kind from here on. These two have the fields of a part. */
+    /* These two have the fields of a part. */
     MESSAGE_LIGHT_PUSH = 29,
     MESSAGE_LIGHT_PASS = 30,
     MESSAGE_KINDS,

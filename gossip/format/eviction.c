@@ -58,7 +58,6 @@ size_t eviction_make_part(const struct gossip_crypto *crypto, const struct signe
         while (++span[--i] == 0) /* Plus one. A greater epoch follows, so this ends. */
             continue;
     }
-    /* Versions before 0.3.0 cannot read a span. */
     if (last_count > GOSSIP_EVICTION_EPOCHS_MAX)
         message.span = span;
     make(crypto, signer, &message, last + first, ret_eviction);

@@ -81,8 +81,8 @@ enum { ORIGIN_FIELD_SIZE = 2 + GOSSIP_KEY_SIZE };
 void origin_field_write(uint8_t ret_bytes[ORIGIN_FIELD_SIZE], const uint8_t key[GOSSIP_KEY_SIZE]);
 bool origin_field_find(const struct frame *frame, const uint8_t **ret_key);
 
-/* The fields of a list of copies (copy_list.h). It supersedes the hash of zeros, so that versions
- * before 0.4.0 keep it below their floor as a copy. */
+/* The fields of a list of copies (copy_list.h). It supersedes the hash of zeros, so that it counts
+ * as a copy. */
 size_t list_fields_size(size_t list_size);
 void list_fields_write(uint8_t *ret_bytes, const uint8_t *list, size_t list_size);
 bool list_field_find(const struct frame *frame, const uint8_t **ret_list, size_t *ret_size);

@@ -239,7 +239,7 @@ bool identity_is_sound(const struct gossip_crypto *crypto, const struct gossip_i
 }
 
 /* The text form: a title, then lines of a word and hex digits, in this order. Version 2 is for
- * keys that were renewed; others stay readable for 0.1.0. */
+ * keys that were renewed. */
 
 static const char *const cluster_titles[] = {"gossip-cluster-key 1", "gossip-cluster-key 2"};
 static const char *const identity_titles[] = {"gossip-node-key 1", "gossip-node-key 2"};
@@ -280,8 +280,7 @@ void gossip_cluster_to_text(const struct gossip_cluster *cluster,
     put_hex(ret_text, "renewal", cluster->renewal.bytes, RENEWAL_SIZE);
 }
 
-/* Version 0.3.0 refuses a new line. So the former seed stands last among the keys, if it has room.
- */
+/* The former seed stands last among the keys, if it has room. */
 static void put_previous(char *text, const struct gossip_identity *identity)
 {
     uint8_t entries[PREVIOUS_KEYS_MAX][GOSSIP_KEY_SIZE];

@@ -21,15 +21,13 @@ static const char *const stage_words[] = {
 void opening_write(const struct opening *opening, uint8_t nonce[GOSSIP_NONCE_SIZE])
 {
     assert(opening->hops <= OPENING_HOPS_MAX);
-    if (opening->walks)
-        memcpy(nonce + WALK_OFFSET, walk_word, WORD_SIZE);
+    memcpy(nonce + WALK_OFFSET, walk_word, WORD_SIZE);
     if (opening->asks_for_list) {
         memcpy(nonce + FIRST_OFFSET, opening->first, OPENING_FIRST_SIZE);
         memcpy(nonce + REQUEST_OFFSET, list_word, WORD_SIZE);
         return;
     }
-    if (opening->searches)
-        memcpy(nonce + REQUEST_OFFSET, search_word, WORD_SIZE);
+    memcpy(nonce + REQUEST_OFFSET, search_word, WORD_SIZE);
     if (stage_words[opening->stage] == NULL)
         return;
     memcpy(nonce + STAGE_OFFSET, stage_words[opening->stage], WORD_SIZE);
@@ -40,9 +38,8 @@ void opening_write(const struct opening *opening, uint8_t nonce[GOSSIP_NONCE_SIZ
 struct opening opening_read(const uint8_t nonce[GOSSIP_NONCE_SIZE])
 {
     struct opening opening = {
-        .walks = memcmp(nonce + WALK_OFFSET, walk_word, WORD_SIZE) == 0,
+        .is_too_old = memcmp(nonce + WALK_OFFSET, walk_word, WORD_SIZE) != 0,
         .asks_for_list = memcmp(nonce + REQUEST_OFFSET, list_word, WORD_SIZE) == 0,
-        .searches = memcmp(nonce + REQUEST_OFFSET, search_word, WORD_SIZE) == 0,
     };
     uint8_t hops = nonce[HOPS_OFFSET] <= OPENING_HOPS_MAX ? nonce[HOPS_OFFSET] : 0;
     size_t letters = hops > 0 ? WORD_SIZE - 1 : WORD_SIZE;

@@ -1,13 +1,13 @@
 /*
- * The nonce with which a node opens an exchange. Version 0.1.0 refuses a digest with unknown
- * fields, but accepts any nonce. So later versions put their signals there:
+ * The nonce with which a node opens an exchange. A digest has no fields for these signals, so they
+ * stand in its nonce:
  *
  *   bytes 0-3   4-7              8-11     12-15
  *   random      stage and hops   "sums"   "tree"    usually
  *   random      start of an id   "list"   "tree"    to ask for a list of authors
  *
  * The stage is "anew", "fill" or "none". Hops, unless they are 0, replace its last letter. A node
- * that has had all values leaves bytes 4-7 random, so versions before 0.4.0 read as FILL_DONE.
+ * that has had all values leaves bytes 4-7 random. A node that lacks the word "tree" is too old.
  *
  * The nonce is full: another signal needs a message of its own.
  */
@@ -32,12 +32,11 @@ enum fill_stage {
 };
 
 struct opening {
-    bool walks;         /* The sender takes part in walks of the trie: sync/walk.h. */
+    bool is_too_old;    /* It lacks the word "tree". Only opening_read() sets this. */
     bool asks_for_list; /* The receiver is to list its authors, from the id that first begins. */
     uint8_t first[OPENING_FIRST_SIZE];
 
     /* A request for a list leaves no room for these. They are then not written, and read as 0. */
-    bool searches; /* The sender can search for records: sync/record_search.h. */
     enum fill_stage stage;
     uint8_t hops; /* At most OPENING_HOPS_MAX. sync/progress/readiness.h says what they count. */
 };

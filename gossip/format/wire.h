@@ -40,7 +40,7 @@ enum {
 };
 
 /* In a pull, a record id whose bytes from this one on are zero asks for the records from there on.
- * Versions before 0.3.0 find no such record. */
+ */
 enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
 
 struct wire_bytes {

@@ -152,7 +152,6 @@ static int note(struct gossip_node *node, struct issued *issued, struct gossip_d
     }
     if (!copy_list_read(frame, &list))
         return GOSSIP_OK;
-    issued->has_list = true;
     if (is_own && dot.author == node->self)
         node->reissue.unlisted = (struct unlisted){0};
     for (size_t i = 0; i < list.count && error >= 0; i++) {
@@ -210,7 +209,6 @@ int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE
                      struct issued *issued)
 {
     issued->count = 0;
-    issued->has_list = false;
     return read_kept(node, key, issued, &(struct gossip_dot){0}, &(uint64_t){UINT64_MAX});
 }
 

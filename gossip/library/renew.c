@@ -24,20 +24,7 @@ uint32_t gossip_generation(const struct gossip *gossip)
 
 /* ---- The cluster's key. ---- */
 
-int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_silent)
-{
-    const struct peer *peer = gossip->node->peers.items[index];
-
-    /* A member that has sent a receipt is new enough to understand renewals. */
-    if (!holdings_takes_part(peer) || peer->holdings.has_receipt)
-        return GOSSIP_OK;
-    if (holdings_knows_no_receipts(peer))
-        return GOSSIP_ERR_OLD;
-    return trusts_silent && peer->state != GOSSIP_PEER_ALIVE ? GOSSIP_OK : GOSSIP_ERR_NOT_FOUND;
-}
-
-int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster *next,
-                        bool trusts_silent)
+int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster *next, bool force)
 {
     const struct gossip_node *node = gossip->node;
     int error = check_writable(gossip);
@@ -50,13 +37,11 @@ int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
     if (keyring_find(&node->keyring, &next->renewal) != NULL)
         return GOSSIP_OK;
-    for (size_t i = 0; i < node->peers.count && error != GOSSIP_ERR_OLD; i++) {
-        int objection = renew_check_member(gossip, i, trusts_silent);
-
-        if (objection < 0)
-            error = objection;
+    for (size_t i = 0; i < node->peers.count && !force; i++) {
+        if (holdings_takes_part(node->peers.items[i]) && holdings_is_too_old(node->peers.items[i]))
+            return GOSSIP_ERR_OLD;
     }
-    return error;
+    return GOSSIP_OK;
 }
 
 static int tell_peers(struct gossip *gossip, uint32_t generation)
@@ -73,11 +58,10 @@ static int tell_peers(struct gossip *gossip, uint32_t generation)
     return error;
 }
 
-int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *next,
-                         bool trusts_silent)
+int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *next, bool force)
 {
     const struct gossip_node *node = gossip->node;
-    int error = renew_check_cluster(gossip, next, trusts_silent);
+    int error = renew_check_cluster(gossip, next, force);
 
     if (error >= 0)
         error = own_records_take_cluster(gossip, next);

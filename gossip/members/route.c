@@ -4,7 +4,6 @@
 
 #include "gossip/members/presence.h"
 #include "gossip/membership.h"
-#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 
 uint32_t route_next_hop(const struct gossip_node *node, uint32_t member)
@@ -16,8 +15,7 @@ uint32_t route_next_hop(const struct gossip_node *node, uint32_t member)
         return member;
     if (!presence_is_reported(node, peer) || informant->state != GOSSIP_PEER_ALIVE)
         return NO_PEER;
-    return peer_can(peer, CAN_ROUTE) && peer_can(informant, CAN_ROUTE) ? informant->number
-                                                                       : NO_PEER;
+    return informant->number;
 }
 
 bool route_read(struct reader *message, struct route *ret_route)

@@ -6,7 +6,6 @@
 #include "gossip/members/former.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
-#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 
 static void hash_text(const struct gossip_node *node, const char *text,
@@ -104,18 +103,6 @@ int short_token_make(struct gossip_node *node, const struct token *token, const 
     return error;
 }
 
-static bool has_old_member(const struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
-
-        if (holdings_takes_part(peer) && holdings_is_present(node, peer) &&
-            !peer_can(peer, CAN_READ_SHORT_TOKENS))
-            return true;
-    }
-    return false;
-}
-
 void short_token_write(struct gossip_node *node, struct token_entry *entries, size_t count,
                        size_t long_max, char *ret_text)
 {
@@ -124,7 +111,7 @@ void short_token_write(struct gossip_node *node, struct token_entry *entries, si
     token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count, ret_text);
     /* The caller cannot handle an error. If shortening fails, the long form stays, which means the
      * same. */
-    if (count > long_max && node_keeps_events(node) && !has_old_member(node) &&
+    if (count > long_max && node_keeps_events(node) &&
         short_token_make(node, &(struct token){.entries = entries, .count = count}, ret_text,
                          &text) >= 0 &&
         strlen(text) < strlen(ret_text))

@@ -12,8 +12,8 @@
 
 enum { LONG_AUTHORS_MAX = 256 };
 
-/* Writes a cursor as token_encode_into() does: the short form if it has over long_max authors and
- * no member is too old for that, else the long one. */
+/* Writes a cursor as token_encode_into() does: the short form if it has over long_max authors,
+ * else the long one. */
 void short_token_write(struct gossip_node *node, struct token_entry *entries, size_t count,
                        size_t long_max, char *ret_text);
 

@@ -16,7 +16,7 @@ enum {
     ATTEMPTS_MAX = 10,
     FETCH_WINDOW = 262144,
     SEEK_AGAIN_MS = 60000,
-    /* Of that pause, for a way that leads through an older version, or a branch without a seal. */
+    /* Of that pause, for a way that stays closed, or a branch without a seal. */
     DOUBLINGS_MAX = 8,
 };
 

@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/comparison.h"
 
@@ -85,15 +84,13 @@ static void describe(const struct records *records, struct range range, struct w
     }
 }
 
-int record_search_offer(struct gossip_node *node, struct peer *peer, const struct opening *opening,
-                        bool is_needed)
+int record_search_offer(struct gossip_node *node, struct peer *peer, bool is_needed)
 {
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
     struct writer message = {bytes, sizeof(bytes), 0, false};
 
-    peer->searches = peer->searches || opening->searches;
     peer_set_search_turn(peer, is_needed ? (unsigned)peer->search_turn % SEARCH_EVERY + 1 : 0);
-    if (!peer_can(peer, CAN_SEARCH_RECORDS) || peer->search_turn != 1)
+    if (peer->search_turn != 1)
         return GOSSIP_OK;
     describe(&node->records, (struct range){0}, &message);
     return node_send(node, peer->number, MESSAGE_RECORD_SEARCH, bytes, message.size);

@@ -9,8 +9,7 @@
 #include "gossip/state/state.h"
 
 /* Call this for each exchange that peer opens. May begin a search if one is needed. NOMEM. */
-int record_search_offer(struct gossip_node *node, struct peer *peer, const struct opening *opening,
-                        bool is_needed);
+int record_search_offer(struct gossip_node *node, struct peer *peer, bool is_needed);
 
 /* Answers with smaller ranges, and pulls the records that are missing here. NOMEM. */
 enum gossip_verdict record_search_receive(struct gossip_node *node, uint32_t peer,

@@ -15,12 +15,12 @@ from ._errors import (Away, Busy, Child, Cloned, Closed, Conflict, Damaged, Erro
                       Forged, Full, Indexing, InUse, Invalid, Io, Left, Limit, Locked, NoMemory,
                       NotFound, NotYet, Observer, Old, Permission, Pruned, Renewed, SetBack, Stale,
                       Stopped, Temporary, TimedOut, Unconfirmed)
-from ._options import AllOptions, Options
+from ._options import Options
 from ._plain import Node, Steps, View, connect
 
 __version__ = "0.14.0"
 __all__ = [
-    "AllOptions", "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "Version", "View", "connect",
+    "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "Version", "View", "connect",
     "Away", "Busy", "Child", "Cloned", "Closed", "Conflict", "Damaged", "Error", "Evicted", "Exists", "Foreign",
     "Forged", "Full", "Indexing", "InUse", "Invalid", "Io", "Left", "Limit", "Locked", "NoMemory",
     "NotFound", "NotYet", "Observer", "Old", "Permission", "Pruned", "Renewed", "SetBack", "Stale",

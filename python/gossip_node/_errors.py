@@ -270,12 +270,6 @@ def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: in
         reason = f"{answer['error']}; {answer['hint']}"
     except (ValueError, KeyError, TypeError):
         return kind(f"cannot {doing}: {body.decode(errors='replace').strip() or status}")
-    if reason.startswith("the argument if is not known"):
-        return Old(f"cannot {doing}: the node is too old for conditions, and nothing was written; upgrade it")
-    if reason.startswith("the argument complete is not known"):
-        return Old(f"cannot {doing}: the node is too old for complete=True, and nothing was written; upgrade it")
-    if reason.startswith("the argument deletes is not known"):
-        return Old(f"cannot {doing}: the node is too old for deletes in a batch; upgrade it")
     if kind is Pruned:
         reason = reason.replace("without --strict", "with accept_loss=True")
     return unconfirmed(answer["dot"]) if kind is Unconfirmed else kind(f"cannot {doing}: {reason}")

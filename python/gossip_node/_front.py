@@ -6,12 +6,12 @@ import operator
 import weakref
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, ValuesView
 from datetime import timedelta
-from typing import Any, Generic, TypeVar
+from typing import Generic, TypeVar
 from urllib.parse import urlencode
 
 from ._data import Batch, Value
 from ._driver import Port, Write
-from ._errors import Away, Closed, Invalid, Old, TimedOut, advise, again
+from ._errors import Away, Closed, Invalid, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
 from ._system import logger
@@ -81,13 +81,6 @@ def invitation_of(uses: int, valid_for: Seconds, rights: str | None, address: st
     given = {"uses": uses, "for_ms": _ms_of(valid_for, "valid_for") or None, "rights": rights,
              "address": address, "writes": writes}
     return "POST /v1/invitations?" + urlencode({name: one for name, one in given.items() if one is not None})
-
-
-def line_of(answer: Any, writes: str | None) -> str:
-    line = str(answer["invitation"])
-    if writes not in (None, "all") and not line.startswith("gossip2_"):
-        raise Old("the node is too old to limit a member; upgrade it")
-    return line
 
 
 def _ms_of(seconds: Seconds, what: str) -> int:

@@ -17,29 +17,18 @@ from . import _library as c
 from . import _system
 from ._driver import DESCRIBE, Request
 from ._engine import Engine
-from ._errors import (BY_CODE, Child, Cloned, Error, Evicted, Exists, Forged, Full, InUse, Invalid,
-                      Io, Limit, Locked, NotFound, Permission, Renewed, SetBack, Stopped, advise, check)
+from ._errors import BY_CODE, Error, Invalid, Locked, Stopped, advise, check
 from ._handover import Reply
 from ._options import Path
 from ._worker import PATIENCE_S, Threaded, poll_timeout_ms
 
 LEVELS = {"info": logging.INFO, "warn": logging.WARNING, "error": logging.ERROR}
 
-# If a node does not start, these errors are also of the class that 0.3.0 raised in their place.
-ALSO: dict[type[Error], type[Error]] = {
-    NotFound: Invalid, InUse: Invalid, Forged: Invalid, Cloned: Invalid, SetBack: Invalid,
-    Renewed: Invalid, Child: Invalid, Full: Io, Evicted: Permission, Limit: Exists}
 
-
-def _start_error(code: int, text: str, is_missing: bool) -> Error:
-    """is_missing: the directory is not there, or the inviter does not answer."""
+def _start_error(code: int, text: str) -> Error:
     kind = BY_CODE.get(code, Error)
     if kind is Locked:
         text += ". Several processes can share a node by connect()"
-    if kind in ALSO and not (kind is NotFound and is_missing):
-        kind = type(kind.__name__, (kind, ALSO[kind]),
-                    {"__module__": kind.__module__,
-                     "__reduce__": lambda self: (_start_error, (code, text, is_missing))})
     return kind(text)
 
 
@@ -112,13 +101,12 @@ class Server(Engine, Threaded):
         result = 0
         if self._new_node is not None:
             if (result := self.library.server_check(words, why, len(why))) < 0:
-                raise _start_error(result, os.fsdecode(why.value), False)
+                raise _start_error(result, os.fsdecode(why.value))
             result = self.library.directory_create(self.directory, self._new_node, why, len(why))
-        is_missing = result < 0 or not os.path.isdir(self.directory)
         if result >= 0:
             result = self.library.server_open(words, why, len(why), self._server)
         if result < 0:
-            raise _start_error(result, os.fsdecode(why.value), is_missing)
+            raise _start_error(result, os.fsdecode(why.value))
         if why.value:
             _system.join(_system.spawn(_system.logger.warning, "%s", os.fsdecode(why.value)), PATIENCE_S)
         self.node = self.library.server_node(self._server)

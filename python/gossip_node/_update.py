@@ -7,7 +7,7 @@ from collections.abc import Callable
 from . import _system
 from ._data import partly_read
 from ._driver import Reading, Write
-from ._errors import Conflict, Error, Exists, Invalid, Old, Stale, TimedOut, advise
+from ._errors import Conflict, Error, Exists, Invalid, Stale, TimedOut, advise
 from ._front import ANSWER_S, Data, Seconds, bytes_of, with_wait, write_of
 from ._library import encode
 
@@ -112,9 +112,7 @@ class Update:
     def note_refusal(self, write: Write, error: Error) -> None:
         """Raises unless another try follows."""
         if write.never_holds:
-            # An older node does not wait for its values. A plain update() goes on there.
-            may_go_on = isinstance(error, Old) and write.once is None and not write.complete
-            self._has_asked = isinstance(error, Stale) or may_go_on
+            self._has_asked = isinstance(error, Stale)
             if not self._has_asked:
                 raise error
         elif isinstance(error, Exists):  # Another call has used the once key meanwhile.

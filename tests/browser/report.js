@@ -290,7 +290,7 @@ start n2
 });
 
 test('older results show the same faults', async ({open}) => {
-  const old = path.join(__dirname, 'old-results'), page = await open('about:blank');
+  const old = path.join(__dirname, '../released/c4533f6/lab'), page = await open('about:blank');
   for (const folder of [old, play('faults.lab', fs.readFileSync(path.join(old, 'script.lab')))]) {
     await page.goto(pageOf(folder));
     assert.deepEqual(await page.evaluate(() => [

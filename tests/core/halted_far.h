@@ -22,7 +22,7 @@ static inline void halt_far(void)
             struct peer *peer = node->peers.items[j];
 
             peer->rtt_ms = peer->near_ms = peer->least_ms = FAR_MS;
-            peer->holdings.version = GOSSIP_VERSION_NUMBER(0, 7, 0);
+            peer->holdings.version = GOSSIP_OWN_VERSION;
         }
         node->pace.alert_ms = node->pace.events_ms = 0;
         light_review(node);

@@ -8,6 +8,7 @@
 #include "gossip/format/roster.h"
 #include "gossip/members/lacks.h"
 #include "gossip/sync/fetch/audit.h"
+#include "gossip/sync/progress/receipts.h"
 #include "gossip/sync/recovery/gap.h"
 #include "gossip/sync/send/pages.h"
 #include "gossip/format/proven.h"
@@ -92,15 +93,33 @@ GUARD(pages_come_in_their_order_and_only_the_last_is_short)
     }
 }
 
-GUARD(giver_of_an_older_version_is_not_asked_for_links)
+/* A restore may have brought an old version back, which would write old values again. */
+GUARD(floor_goes_only_to_a_version_that_can_read_it)
 {
-    struct query query = reach_page(QUERY_AUTHORS);
-    struct writer page = open_page(&query);
+    enum { SOUND, UNKNOWN, CUT, CUT_AND_UNKNOWN, TOO_OLD, CASES };
 
-    peer_of(n1, n2)->holdings.flags &= ~(unsigned)RECEIPT_SHARES_LINKS;
-    end_page(&page, QUERY_KEPT);
-    give(&page);
-    assert_int_equal(asked_query().kind, QUERY_KEPT);
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct holdings *holdings;
+
+        reach_page(QUERY_AUTHORS);
+        if (why == CUT || why == CUT_AND_UNKNOWN)
+            prove_fork(n2, n1, 1);
+        holdings = &peer_of(n2, n1)->holdings;
+        if (why == UNKNOWN || why == CUT_AND_UNKNOWN)
+            holdings->version = 0;
+        if (why == TOO_OLD)
+            holdings->version = GOSSIP_VERSION_NUMBER(0, 12, 0);
+        assert_int_equal(carry(n1, n2, MESSAGE_PAGE_ASK), why < CUT_AND_UNKNOWN
+                                                              ? GOSSIP_DATAGRAM_ACCEPTED
+                                                              : GOSSIP_DATAGRAM_REFUSED);
+        if (why != CUT_AND_UNKNOWN)
+            continue;
+        /* Nothing else makes n2 ask. */
+        n2->lasting.start.wants_receipts = holdings->asking.has_asked = false;
+        pass(n2, STORY_MINUTE_MS);
+        OK(receipts_review(n2, peer_of(n2, n1)->number));
+        assert_int_equal(count_sent(n2, n1, MESSAGE_RECEIPT_ASK), 1);
+    }
 }
 
 GUARD(page_has_only_items_of_its_kind)
@@ -654,11 +673,6 @@ static struct query begin_comparison(bool lacks, unsigned flags_unset)
     return asked_query();
 }
 
-GUARD(peer_of_an_older_version_is_asked_for_its_whole_list)
-{
-    assert_int_equal(begin_comparison(false, RECEIPT_HASHES_LISTS).kind, QUERY_PLACES);
-}
-
 GUARD(list_is_read_only_if_its_hash_differs)
 {
     for (int lacks = 0; is_case(lacks, 2); lacks++) {
@@ -707,7 +721,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(pages_come_in_their_order_and_only_the_last_is_short),
-        GUARD_TEST(giver_of_an_older_version_is_not_asked_for_links),
+        GUARD_TEST(floor_goes_only_to_a_version_that_can_read_it),
         GUARD_TEST(page_has_only_items_of_its_kind),
         GUARD_TEST(value_must_be_what_its_author_wrote),
         GUARD_TEST(giver_pays_for_its_authors),
@@ -723,7 +737,6 @@ int main(void)
         GUARD_TEST(end_of_an_archive_must_be_what_its_exporter_signed),
         GUARD_TEST(shared_seal_is_verified_once),
         GUARD_TEST(values_are_compared_again_after_an_eviction_but_not_after_a_removal),
-        GUARD_TEST(peer_of_an_older_version_is_asked_for_its_whole_list),
         GUARD_TEST(list_is_read_only_if_its_hash_differs),
         GUARD_TEST(malformed_hash_of_a_list_ends_the_comparison),
     };

@@ -88,15 +88,9 @@ GUARD(limit_that_a_transfer_relies_on_is_measured_again)
     assert_int_not_equal(gauge_deadline(n1), UINT64_MAX);
 }
 
-GUARD(near_and_old_peers_get_no_train)
+GUARD(near_peers_get_no_train)
 {
     halt(4);
-    gauge_review(n1, peer_of(n1, n2));
-    assert_int_equal(gauge_deadline(n1), UINT64_MAX);
-
-    halt_far();
-    for (size_t i = 0; i < n1->peers.count; i++)
-        n1->peers.items[i]->holdings.version = GOSSIP_VERSION_NUMBER(0, 6, 0);
     gauge_review(n1, peer_of(n1, n2));
     assert_int_equal(gauge_deadline(n1), UINT64_MAX);
 }
@@ -153,7 +147,7 @@ int main(void)
         GUARD_TEST(train_counts_as_lost_if_the_line_has_just_carried_more),
         GUARD_TEST(idle_node_sends_no_second_train),
         GUARD_TEST(limit_that_a_transfer_relies_on_is_measured_again),
-        GUARD_TEST(near_and_old_peers_get_no_train),
+        GUARD_TEST(near_peers_get_no_train),
         GUARD_TEST(peer_with_ballast_cannot_time_the_train),
         GUARD_TEST(rate_is_dropped_at_most_once_in_two_minutes),
         GUARD_TEST(limit_of_the_user_is_no_narrow_line),

@@ -97,19 +97,15 @@ GUARD(owner_gets_all_that_is_left_in_pages_of_bounded_work)
 
 GUARD(only_a_branch_that_a_pull_cannot_bring_is_sought)
 {
-    enum { SOUND, HAS_LEFT, IS_OLD, OWN_FLOOR_IS_PAST, OF_ANOTHER, CASES };
+    enum { SOUND, HAS_LEFT, OWN_FLOOR_IS_PAST, OF_ANOTHER, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        struct peer *peer;
-
         halt(2);
         if (why == OWN_FLOOR_IS_PAST)
             prune_all_but(n1, 0);
         prove_fork(n1, why == OF_ANOTHER ? n2 : n1, 1);
-        peer = peer_of(n1, n2);
-        peer->holdings.version = GOSSIP_VERSION_NUMBER(0, why == IS_OLD ? 3 : 4, 0);
         n1->has_left = why == HAS_LEFT;
-        assert_int_equal(pruned_branch_may_be_at(n1, peer), why == SOUND);
+        assert_int_equal(pruned_branch_is_sought(n1), why == SOUND);
     }
 }
 
@@ -358,7 +354,7 @@ GUARD(owner_of_a_fork_asks_who_has_pruned_it)
         peer_of(n1, n2)->holdings.asking.has_asked = false;
         n1->lasting.start.wants_receipts = false;
         pass(n1, STORY_SECOND_MS);
-        OK(receipts_review(n1, peer_of(n1, n2)->number, false));
+        OK(receipts_review(n1, peer_of(n1, n2)->number));
         assert_int_equal(count_sent(n1, n2, MESSAGE_RECEIPT_ASK), is_own);
     }
 }

@@ -63,19 +63,6 @@ GUARD(claim_without_a_hash_counts_only_without_room)
     }
 }
 
-/* n2 has asked for the floor before its version was known. */
-GUARD(receipt_clears_a_peer_that_seemed_too_old)
-{
-    for (int is_new = 0; is_case(is_new, 2); is_new++) {
-        uint64_t version = GOSSIP_VERSION_NUMBER(0, is_new ? 4 : 3, 0);
-
-        halt(2);
-        holdings_note_misreading(peer_of(n1, n2));
-        holdings_note_receipt(peer_of(n1, n2), version << RECEIPT_VERSION_SHIFT, 0, 0);
-        assert_int_equal(peer_of(n1, n2)->holdings.misreads_floor, !is_new);
-    }
-}
-
 GUARD(only_the_right_hash_confirms_an_own_event)
 {
     static const uint8_t nonce[GOSSIP_NONCE_SIZE];
@@ -195,7 +182,6 @@ int main(void)
         GUARD_TEST(polls_ask_far_members_once_for_each_delivery),
         GUARD_TEST(node_that_is_out_asks_for_no_receipts),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
-        GUARD_TEST(receipt_clears_a_peer_that_seemed_too_old),
         GUARD_TEST(only_the_right_hash_confirms_an_own_event),
         GUARD_TEST(member_is_overtaken_only_by_a_forced_floor),
     };

@@ -151,9 +151,9 @@ static void test_node_asks_for_a_receipt(void **state)
     (void)state;
     tell_events();
     step();
-    holdings->seems_old = false; /* The digest of the meeting is one of 0.1.0. */
+    holdings->version = 0; /* The digest of the meeting is one of 0.1.0. */
     receipts_want(meeting.node);
-    assert_int_equal(receipts_review(meeting.node, ALICE, false), GOSSIP_OK);
+    assert_int_equal(receipts_review(meeting.node, ALICE), GOSSIP_OK);
     meeting_save(&meeting);
     check_sent(12, "receipt_ask");
     assert_int_equal(holdings->clock.count, 0);
@@ -205,6 +205,7 @@ static void test_node_gives_pages(void **state)
 {
     (void)state;
     make_floor();
+    meeting.node->peers.items[ALICE]->holdings.version = 0; /* Its digest was one of 0.1.0. */
     for (size_t page = 0; page < PAGES; page++) {
         tell(15, field_of(page, "ask"));
         for (unsigned i = 0; (size_t)i * PAGE_CHUNK < golden(field_of(page, "page")).size; i++)

@@ -12,8 +12,7 @@ static void assert_read(const char *nonce, const struct opening *expected)
 {
     struct opening opening = opening_read((const uint8_t *)nonce);
 
-    assert_int_equal(opening.walks, expected->walks);
-    assert_int_equal(opening.searches, expected->searches);
+    assert_int_equal(opening.is_too_old, expected->is_too_old);
     assert_int_equal(opening.asks_for_list, expected->asks_for_list);
     assert_memory_equal(opening.first, expected->first, OPENING_FIRST_SIZE);
     assert_int_equal(opening.stage, expected->stage);
@@ -41,12 +40,11 @@ static void test_each_stage_with_and_without_a_list(void **state)
         {FILL_DONE, 0, "........sumstree"},  {FILL_NEVER, 0, "....nonesumstree"},
     };
     /* This id looks like a stage. */
-    const struct opening list = {.walks = true, .asks_for_list = true, .first = {'f', 'i', 'l', 2}};
+    const struct opening list = {.asks_for_list = true, .first = {'f', 'i', 'l', 2}};
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct opening opening = {
-            .walks = true, .searches = true, .stage = cases[i].stage, .hops = cases[i].hops};
+        struct opening opening = {.stage = cases[i].stage, .hops = cases[i].hops};
 
         assert_written(&opening, cases[i].nonce);
         assert_read(cases[i].nonce, &opening);
@@ -59,14 +57,14 @@ static void test_each_stage_with_and_without_a_list(void **state)
 
 static void test_other_bytes_read_as_filled(void **state)
 {
-    const struct opening plain = {.stage = FILL_DONE};
+    const struct opening plain = {.is_too_old = true, .stage = FILL_DONE};
 
     (void)state;
     assert_read("................", &plain);
     assert_read(".......\003........", &plain);
     assert_read("....fil\021........", &plain);
     assert_read("....fil\000........", &plain);
-    assert_read("............tree", &(struct opening){.walks = true, .stage = FILL_DONE});
+    assert_read("............tree", &(struct opening){.stage = FILL_DONE});
 }
 
 int main(void)

@@ -49,6 +49,9 @@ static void test_every_kind_has_a_seed(void **state)
 
     (void)state;
     fuzz_datagram_reached.records[GOSSIP_SIGNED_LEAVE] = true; /* The number is only reserved. */
+    /* A node asks for it only if the shared links fill its memory. Its items are those of the
+     * fuzzer `archive`. */
+    fuzz_datagram_reached.pages[QUERY_KEPT] = true;
     run_corpus();
     assert_int_equal(count_missing("message", reached->messages, MESSAGE_KINDS) +
                          count_missing("record", reached->records, RECORD_TYPES) +

@@ -178,10 +178,6 @@ class ConfigTest(CommandFixture):
         Path(self.directory, "inviter").write_text("[::1]:9\n", encoding="ascii")
         self.check(self.try_check("--listen", "127.0.0.1:0"), OK)
 
-    def test_abbreviations_stay_with_older_options(self):
-        self.assertEqual(self.given("--li=127.0.0.1:0", "--c", "round-robin")[1][:2], ("choice", "round-robin"))
-        self.check(self.try_check("--l", ":0"), USAGE, err="--l is not known")
-
     def test_usage_names_every_option(self):
         for verb in VERBS:
             usage, _, rest = gossip(verb, "--help").out.decode().partition("\n\n")

@@ -159,8 +159,7 @@ class ConventionsTest(CommandFixture):
                                                   stdin=self.do("export", "--author", "n1")))
         self.check(gossip("import", "--check", "-", stdin=without_last_run(archive, True)), DAMAGED,
                    err="not what its exporter has signed")
-        for unsigned in without_last_run(archive, False), self.do("export", "--unsigned"):
-            self.assertIn(b"nobody has signed", self.do("import", "--check", "-", stdin=unsigned))
+        self.assertIn(b"nobody has signed", self.do("import", "--check", "-", stdin=without_last_run(archive, False)))
 
     def test_resolve_with_numbered_files(self):
         context = json.loads(gossip("get", "--dir", "n1", "--json", "k").out)["context"]

@@ -100,22 +100,16 @@ class SetAnswersTest(CommandFixture):
             self.assertEqual(self.asked(line + " --cluster " + self.path("none"), CONFIGURATION), [])
 
     def test_risky_arguments_are_sent_only_when_given(self):
-        new = refusal(405, USAGE)
         for line, name, value in (
                 ("remove n2", "force", None), ("remove --force n2", "force", "1"),
                 ("remove --silent-for 1d", "silent_for_ms", "86400000"), ("evict n2", "force", "0"),
                 ("put k v", "failover", None), ("put k v", "ttl_ms", None),
                 ("put --failover k v", "failover", "1"), ("put --ttl 1h k v", "ttl_ms", "3600000"),
-                ("put --received-by 2 k v", "received_by", "2"), ("export", "unsigned", None),
+                ("put --received-by 2 k v", "received_by", "2"),
                 ("wait received n1:1", "direct", None),
                 ("wait received n1:1 --direct", "direct", "1"), ("wait received n1:1 --by 2", "by", "2"),
                 ("invite --expire-after 1h", "expire_after_ms", "3600000")):
-            self.assertEqual(self.asked(line, OK, *[new] * (name in ("ttl_ms", "received_by") and bool(value)))[-1].get(name), value, line)
-
-    def test_old_node_gets_no_write_that_it_would_misread(self):
-        for line in ("put --ttl 1h k v", "put --received-by 1 k v", "delete --received-by 1 k",
-                     "publish --received-by 1 x"):
-            self.assertEqual(len(self.asked(line, NO, refusal(404, USAGE))), 1)
+            self.assertEqual(self.asked(line, OK)[-1].get(name), value, line)
 
     def test_write_is_repeated_only_if_nothing_was_written(self):
         for first, code, count in ((HANG_UP, INPUT_OUTPUT, 1), (refusal(504, TIMED_OUT), TIMED_OUT, 1),
@@ -126,10 +120,9 @@ class SetAnswersTest(CommandFixture):
     def test_prefix_deletes_only_what_was_listed(self):
         listed = "".join('{"key":"%s","count":1,"values":[],"context":"c%s"}\n' % (key, key) for key in "ab")
         written = answer('{"dot":"n1:1"}\n')
-        for not_batched in (refusal(404, USAGE), answer('{"error":"the argument deletes is not known"}\n', 400, USAGE),
-                            answer('{"error":"the condition does not hold"}\n', 412, 5)):
-            batch, *asked = self.asked("delete --all --received-by 1", OK, refusal(405, USAGE), answer(listed),
-                                       not_batched, written, written)[2:]
+        for not_batched in [answer('{"error":"the condition does not hold"}\n', 412, 5)]:
+            batch, *asked = self.asked("delete --all --received-by 1", OK, answer(listed),
+                                       not_batched, written, written)[1:]
             self.assertEqual(batch["body"], b"a\t\\N\t\tif-match=ca\n")
             self.assertEqual([(each["key"], each["context"], each.get("if"), each.get("received_by")) for each in asked],
                              [("a", "ca", None, None), ("b", "cb", None, "1")])
@@ -204,10 +197,6 @@ class SetAnswersTest(CommandFixture):
             for option, limit in ("", None), (" --timeout 30s", "30000"):
                 asked = self.asked(line + option, NO, first, refusal(507, NO))
                 self.assertEqual(asked[1].get("timeout_ms"), limit, line)
-
-    def test_old_node_gets_a_condition_without_its_limit(self):
-        asked = self.asked("put --if-absent --timeout 30s k v", OK, refusal(405, USAGE), refusal(400, USAGE))
-        self.assertEqual([each.get("timeout_ms") for each in asked[1:]], ["30000", None])
 
     def test_eviction_fetches_first(self):
         asked = self.asked("evict n2", OK, answer("1\n"), answer(), answer("1\n"))

@@ -72,10 +72,6 @@ class RightsTest(MembersFixture):
         for writes in "", "shop1", "münchen", "shops/*", "x" * 45 + "/":
             self.check(self.call("a", "invite", "--writes", writes), USAGE)
         self.check(self.call("a", "invite", "--writes", "none", "--rights", "admit"), USAGE, err="no rights")
-        self.check(self.join("mute", self.do("a", "invite")), OK)
-        status, answer = self.request("a", "POST", "/v1/invitations?writes=none")
-        self.assertEqual((status, answer["error"][:5]), (503, "mute:"))
-        self.do("a", "remove", "mute")
         lines = [self.do("a", "invite", "--writes", writes) for writes in ("shops/number 7/", "none")]
         self.assertRegex(lines[0], "^gossip2_")
         self.assertNotIn(lines[0][8:32], self.call("a", "evict", lines[0]).err)

@@ -158,16 +158,6 @@ class TablesTest(CommandFixture):
             self.assertEqual(kind, "text/event-stream" if is_events else "application/x-ndjson", accept)
             self.assertIn(kind, types)
 
-    def test_description_for_released_python_package(self):
-        """Its ask() returns a list for each route that is described with lines."""
-        def types(headers):
-            paths = json.loads(self.ask("GET", "/v1/openapi.json", headers=headers)[2])["paths"]
-            return list(paths["/v1/events"]["post"]["responses"]["200"]["content"])
-
-        self.assertEqual(types({"Host": "node", "Content-Length": "0"}), ["application/json"])
-        for headers in {}, {"Content-Length": "0", "User-Agent": "other"}:
-            self.assertEqual(types(headers), ["application/json", "application/x-ndjson"])
-
     def test_lists_as_arrays(self):
         self.member("n2")
         self.ask("PUT", "/v1/value?key=a%0Ab", b"\n")

@@ -146,29 +146,11 @@ class TypedTest(CommandFixture):
                    err=["UTF-16", "nothing was written"])
         self.assertEqual(gossip("log", "--dir", directory).out, b"")
 
-    def test_abbreviations_of_0_1_0(self):
-        """No newer option takes an abbreviation from these."""
-        released = {
-            "clock": "token", "export": "author", "import": "check cluster", "init": "name cluster",
-            "lab": "on seed seeds shrink out period", "proof": "out cluster", "publish": "once lines",
-            "log": "since author before after concurrent-with limit all contested",
-            "node": "listen join period fanout payload-max choice alone-after log-format http allow-faults faults",
-            "recover": "empty force new-key name cluster keep-key", "status": "exit-code", "wait": "timeout",
-            "watch": "after count cursor reconnect"}
-        tried = set()
-        for verb, own in released.items():
-            present = {"help", *re.findall(r"^  --([a-z-]+)", gossip(verb, "--help").out.decode(), re.M)}
-            older = set(own.split()) | present & {"dir", "json", "help"}
-            for start in {name[:end + 1] for name in present - older for end in range(len(name))}:
-                meant = [name for name in older if name.startswith(start)]
-                if len(meant) == 1:
-                    rest = ["?"] * (meant != ["shrink"]) + ["list"] * (verb in ("lab", "import"))
-                    short, whole = (gossip(verb, "--" + word, *rest) for word in (start, *meant))
-                    self.assertEqual((short.code, short.err), (whole.code, whole.err))
-                    tried.add(f"{verb} --{start}")
-        self.assertLessEqual({"log --d", "log --s", "node --pa", "lab --sh", "watch --co"}, tried)
-        self.assertIn(b"digraph", gossip("log", "--d=" + self.init(), "--do").out)
-        self.check(gossip("log", "--c"), USAGE, err="--c is not known")
+    def test_a_prefix_must_fit_only_one_option(self):
+        directory = self.init()
+        self.assertIn(b"digraph", gossip("log", "--di=" + directory, "--do").out)
+        self.check(gossip("log", "--d", directory), USAGE, err=["--d is short for several options", "--dir", "--dot"])
+        self.check(gossip("log", "--d=" + directory), USAGE, err="--d is short for several options")
 
     def test_usage_in_one_line(self):
         self.check(gossip("wait"), USAGE, err="[--json] up | caught-up | in-step")

@@ -10,7 +10,7 @@ import shutil
 import labs
 from labs import DAMAGED, NO, USAGE
 
-OLD_RESULTS = pathlib.Path(__file__).parent / "../browser/old-results"
+OLD_RESULTS = pathlib.Path(__file__).parent / "../released/c4533f6/lab"
 
 RELAYED = """nodes 3
 period 100ms

@@ -290,16 +290,10 @@ class VerdictTest(labs.LabTest):
         self.play('nodes a b down b\nperiod 100ms\nconfig * alone-after = 100ms\nput a "k" "old"\nput a "k" "new"\nprune a\n'
                   "start b\nwait 700ms\nexpect no-loss\nstop b\nbackup b\nrestore b\npartition a | b\nstart b\nexpect no-loss\n")
 
-    def test_a_full_disk_without_a_reserve_is_noted(self):
-        fills = 'put * "k" "v"\nwait 1s\ndisk n1 full\nexpect values * "k" "v"\n'
-        limit = "config n1 store-max = 1GiB\n"
-        for script, is_noted in ((fills, True), (limit + fills, False), (limit.replace("n1", "n2") + fills, True),
-                                 (fills.replace("full", "slow 1ms"), False),
-                                 (fills.replace("disk n1 full", "stop n1\ndisk n1 full\nstart n1"), True)):
-            for options in ["--strict"], ["--seeds", "1..2"]:
-                with self.subTest(script=script, options=options):
-                    out, _ = self.lab("run", self.write("nodes 2\n" + script), *options)
-                    self.assertEqual("store-max has no reserve" in out, is_noted, out)
+    def test_a_node_deletes_on_a_full_disk(self):
+        """It has a reserve, as a real node has."""
+        self.play('nodes 1\nput n1 "k" "v"\nwait 1s\ndisk n1 full\npublish n1 3 of 60KiB\nwait 5s\nexpect refused n1 3\n'
+                  'delete n1 "k"\nexpect values n1 "k" none\n')
 
     def test_a_long_timeline_loses_repeated_writes_first(self):
         def timeline(*lines):

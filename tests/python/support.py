@@ -11,8 +11,6 @@ import textwrap
 import time
 from pathlib import Path
 
-from private import LIMITS
-
 import gossip_node
 from gossip_node import aio
 
@@ -21,6 +19,9 @@ PATIENCE = 60  # Seconds, for what must come.
 QUICK = {"listen": "127.0.0.1:0", "period": "20ms", "alone_after": "1ms", "log_fd": "none"}
 # For a node that starts again on its port: no other test takes ports of this address.
 OWN_ADDRESS = "127.%d.%d.%d:0" % tuple((1 << 23 | os.getpid()).to_bytes(3, "big"))
+# After these times the package gives up on a node. A busy machine can stall one for longer.
+LIMITS = ["gossip_node." + name for name in (
+    "_front.ANSWER_S", "_remote.CATCH_UP_S", "_remote.STALL_S", "_worker.CATCH_UP_S", "_worker.STALL_S")]
 BE_PATIENT = " = ".join([*LIMITS, str(PATIENCE)])
 FLAVOURS = ["node", "node-aio", "connect", "connect-aio"]
 

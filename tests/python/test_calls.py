@@ -8,8 +8,7 @@ import threading
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from private import LIMITS
-from support import PATIENCE, QUICK, gossip, take, until
+from support import LIMITS, PATIENCE, QUICK, gossip, take, until
 
 import gossip_node
 from gossip_node import Clock

@@ -385,10 +385,3 @@ def test_writes_that_wait_for_copies_hold_up_no_read(directory):
         asyncio.run(main())
 
 
-def test_an_old_node_is_not_asked_what_it_would_ignore(directory, monkeypatch):
-    monkeypatch.setattr(gossip_node._remote, "DESCRIBE", gossip_node._remote.Request("GET", "/v1/none"))
-    with service(directory), connect(directory) as node:
-        for more in {"ttl": 5}, {"received_by": 1}:
-            with pytest.raises(gossip_node.Old, match="nothing was written"):
-                node.put("k", b"", **more)
-        assert node.get("k") is None

@@ -4,7 +4,6 @@ import asyncio
 import gc
 import logging
 import os
-import pickle
 import re
 import threading
 from datetime import timedelta
@@ -45,7 +44,6 @@ def test_join_and_advertise_take_the_default_port(tmp_path):
     with Node(tmp_path / "n1", name="n1", founds=True, join=OWN_HOST, advertise=OWN_HOST, **QUICK) as node:
         assert node.ask("POST /v1/invitations")["address"] == OWN_HOST + ":7001"
         until(lambda: OWN_HOST + ":7001" in gossip("peers", "--dir", tmp_path / "n1"))
-    assert gossip_node.AllOptions is gossip_node.Options
 
 
 def test_the_version():
@@ -80,22 +78,6 @@ def test_one_node_to_a_directory(tmp_path):
     with Node(tmp_path / "n1", name="n1", founds=True, restorable=True, page=None, **QUICK):
         with pytest.raises(gossip_node.Locked, match=r"connect\(\)"):
             Node(tmp_path / "n1", **QUICK)
-
-
-def test_errors_of_a_start_are_also_what_they_were(tmp_path):
-    with Node(tmp_path / "n1", name="n1", founds=True, **QUICK) as node:
-        with pytest.raises(gossip_node.InUse) as taken:
-            Node(tmp_path / "n2", name="n2", founds=True, **QUICK | {"listen": node.ask("GET /v1/status")["address"]})
-    os.rename(tmp_path / "n2/store.db", tmp_path / "n1/store.db")
-    with pytest.raises(gossip_node.Foreign) as foreign:
-        Node(tmp_path / "n1", **QUICK)
-    with pytest.raises(gossip_node.NotFound) as incomplete:
-        Node(tmp_path / "n2", **QUICK)
-    for error in taken.value, foreign.value, incomplete.value:
-        assert isinstance(pickle.loads(pickle.dumps(error)), gossip_node.Invalid)
-    with pytest.raises(gossip_node.NotFound) as missing:
-        Node(tmp_path / "n3", **QUICK)
-    assert not isinstance(missing.value, gossip_node.Invalid)
 
 
 def test_keywords_win_over_a_configuration_file(tmp_path):

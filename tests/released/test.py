@@ -189,6 +189,17 @@ class ReleasedTest(StoredFixture):
         new, old = json.loads(result.stdout), json.loads(self.stored("followed.json"))
         self.assertEqual(sorted(new.values()), sorted(old.values()))
 
+    def test_saved_run(self):
+        """Each event that the run has published is in its report."""
+        run = os.path.join(self.place, "lab")
+        published = [line for line in read_lines(self.stored("lab/events.jsonl")) if line["what"] == "published"]
+        self.check(gossip("lab", "report", run, self.path("report.html")), OK)
+        dot = gossip("lab", "report", run, "-", "--dot")
+        self.check(dot, OK)
+        self.assertGreaterEqual(len(published), 4)
+        for line in published:
+            self.assertIn(line["event"], dot.out.decode())
+
     def test_recover(self):
         """There is nothing to mend."""
         self.check(gossip("recover", "--dir", self.node), NO, err="has no fault")

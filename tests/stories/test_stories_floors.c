@@ -13,8 +13,10 @@
 #include <string.h>
 
 #include "gossip/library/disk/rebuild.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
+#include "gossip/transport.h"
 
 enum { ABSENT = 5 * STORY_MINUTE_MS };
 
@@ -105,6 +107,46 @@ static void end_without_n5(struct story *story, enum gossip_member_state state, 
     }
     world_run(world, 10 * STORY_SECOND_MS);
     end_with(story, values);
+}
+
+static enum gossip_progress progress_of_first_peer(struct world *world)
+{
+    struct gossip_health health = {.size = sizeof(health)};
+
+    assert_int_equal(gossip_health(world_gossip(world, 0), 0, &health), GOSSIP_OK);
+    return health.progress;
+}
+
+STORY(old_member_is_named_and_gets_the_floor_after_its_upgrade, .seeds = 2)
+{
+    struct world *world = begin(story, 2, 0);
+    struct gossip_cluster *next;
+
+    world_stop(world, 1);
+    story_puts(world, 0, "old");
+    story_puts(world, 0, "new");
+    world_add(world);
+    world_run(world, 2 * ABSENT);
+    prunes_all(world, 0);
+    world_stop(world, 2);
+    world_start(world, 1);
+    world_gossip(world, 1)->node->receipts.version = GOSSIP_VERSION_NUMBER(0, 12, 0);
+    settle(world);
+    assert_int_equal(progress_of_first_peer(world), GOSSIP_PROGRESS_TOO_OLD);
+    assert_int_equal(stats_of(world).floors_taken, 0);
+    assert_int_equal(gossip_cluster_create_next(world_cluster(world), gossip_system_time(), &next),
+                     GOSSIP_OK);
+    assert_int_equal(renew_check_cluster(world_gossip(world, 0), next, false), GOSSIP_ERR_OLD);
+    assert_int_equal(renew_check_cluster(world_gossip(world, 0), next, true), GOSSIP_OK);
+    gossip_cluster_destroy(next);
+    story_tells(world, 1, "of the old node");
+    story_await(world, 0, 1, 1);
+
+    restart(world, 1);
+    world_start(world, 2);
+    world_run(world, 3 * ABSENT);
+    assert_int_equal(progress_of_first_peer(world), GOSSIP_PROGRESS_CAUGHT_UP);
+    end_with(story, "new");
 }
 
 STORY(leaves, .seeds = 1)

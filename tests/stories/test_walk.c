@@ -1,6 +1,6 @@
 /*
  * Finding what differs among more authors than a list shows: what it costs, how fast many come
- * together, and nodes of 0.1.0, which know nothing of walks.
+ * together.
  */
 #include "tests/support/evil.h"
 
@@ -32,7 +32,6 @@ static struct gossip_node *inside(struct world *world, unsigned node)
 static struct wire {
     struct world *world;
     uint8_t key[32];
-    bool is_old;           /* Both are as 0.1.0. */
     bool loses_parts;      /* Events that nobody has asked for. */
     uint64_t bytes[NODES]; /* Sent by each, until a pull for events was. */
     unsigned messages[KINDS];
@@ -40,46 +39,6 @@ static struct wire {
     uint64_t begin_ms; /* When the last exchange before it began, */
     uint64_t pull_ms;  /* and when it was sent. */
 } wire;
-
-/* Draws another nonce for an exchange that begins, as 0.1.0 does, and sends its opening anew. */
-static void open_as_old(unsigned from, unsigned to, const struct gossip_datagram *datagram,
-                        const struct wire_digest *opening)
-{
-    const struct gossip_crypto *crypto = gossip_crypto_sodium();
-    const struct gossip_identity *identity = world_identity(wire.world, from);
-    struct gossip_node *node = inside(wire.world, from);
-    struct gossip_address address = world_address(wire.world, from);
-    struct wire_digest digest = *opening;
-    uint8_t exchange[GOSSIP_NONCE_SIZE];
-    uint8_t trie[GOSSIP_HASH_SIZE];
-    uint8_t plain[GOSSIP_PLAIN_MAX] = {MESSAGE_DIGEST};
-    uint8_t data[GOSSIP_DATAGRAM_MAX];
-    struct digest_roots roots;
-    struct box_header header;
-    size_t size;
-
-    memcpy(exchange, opening->exchange, sizeof(exchange));
-    exchange[GOSSIP_NONCE_SIZE - 1] ^= 1;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        for (size_t j = 0; j < EXCHANGES_KEPT; j++) {
-            if (node->peers.items[i]->has_boot && memcmp(node->peers.items[i]->rings->asked[j],
-                                                         opening->exchange, sizeof(exchange)) == 0)
-                memcpy(node->peers.items[i]->rings->asked[j], exchange, sizeof(exchange));
-        }
-    }
-    digest_trie(&node->authors, crypto, trie);
-    digest_roots(crypto, exchange, trie, node->records.hash, &roots);
-    digest.exchange = exchange;
-    digest.root = roots.root;
-    digest.records_root = roots.records_root;
-    size = wire_encode_digest(&digest, plain + 1, sizeof(plain) - 1 - GOSSIP_SIGNATURE_SIZE);
-    box_header_read(datagram->data, &header);
-    digest_sign(crypto, identity, &header, plain + 1, size, plain + 1 + size);
-    size = box_write(crypto, wire.key, &header,
-                     datagram->data + GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_NONCE_SIZE, plain,
-                     1 + size + GOSSIP_SIGNATURE_SIZE, data);
-    assert_true(virtual_network_inject(world_network(wire.world), to, &address, data, size));
-}
 
 static bool watch(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
 {
@@ -113,10 +72,7 @@ static bool watch(void *context, unsigned from, unsigned to, const struct gossip
         return false;
     if (!wire.has_pull)
         wire.begin_ms = world_now(wire.world);
-    if (!wire.is_old)
-        return false;
-    open_as_old(from, to, datagram, &digest);
-    return true;
+    return false;
 }
 
 /* Two nodes that have met. */
@@ -247,7 +203,7 @@ struct sets {
 };
 
 /* Two nodes with these sets meet again; returns how long it takes until they agree. */
-static uint64_t come_together(const struct sets *sets, uint64_t seed, bool is_old)
+static uint64_t come_together(const struct sets *sets, uint64_t seed)
 {
     struct world *world = begin(seed);
     struct evil *evil = evil_create(world, "crowd");
@@ -265,16 +221,13 @@ static uint64_t come_together(const struct sets *sets, uint64_t seed, bool is_ol
     evil_destroy_all(world);
     story_link(world, 0, 1);
     listen(world);
-    wire.is_old = is_old;
     begin_ms = world_now(world);
     assert_true(world_run_until(world, story_agrees, 10 * (uint64_t)STORY_MINUTE_MS));
     begin_ms = world_now(world) - begin_ms;
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS));
-    assert_int_equal(wire.messages[MESSAGE_TREE] > 0 && is_old, false);
-    printf("%zu known, %zu common, %zu and %zu apart%s: %u ms, %u digests, %u trees, %u pulls\n",
-           sets->known, sets->common, sets->first, sets->second, is_old ? ", as 0.1.0" : "",
-           (unsigned)begin_ms, wire.messages[MESSAGE_DIGEST], wire.messages[MESSAGE_TREE],
-           wire.messages[MESSAGE_PULL]);
+    printf("%zu known, %zu common, %zu and %zu apart: %u ms, %u digests, %u trees, %u pulls\n",
+           sets->known, sets->common, sets->first, sets->second, (unsigned)begin_ms,
+           wire.messages[MESSAGE_DIGEST], wire.messages[MESSAGE_TREE], wire.messages[MESSAGE_PULL]);
     end(world);
     return begin_ms;
 }
@@ -284,32 +237,26 @@ static void test_many_apart(void **state)
     static const struct {
         struct sets sets;
         uint64_t within_ms;
-        bool is_for_old; /* Slices take about as long, or longer. */
+        bool is_small;
     } cases[] = {
         {{0, 0, 60, 0}, 1200, true},      {{0, 0, 30, 30}, 1200, true},
         {{0, 60, 60, 0}, 1200, true},     {{0, 0, 500, 500}, 3000, false},
         {{0, 0, 3000, 0}, 8000, false},   {{0, 0, 0, 3000}, 8000, false},
         {{20000, 0, 20, 0}, 1500, false}, {{20000, 0, 300, 300}, 5000, false},
     };
-    uint64_t walks_ms = 0;
-    uint64_t slices_ms = 0;
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         struct story_figure times = {0};
 
-        for (uint64_t seed = 7; seed < (cases[i].is_for_old ? 12 : 8); seed++) {
-            uint64_t took_ms = come_together(&cases[i].sets, seed, false);
+        for (uint64_t seed = 7; seed < (cases[i].is_small ? 12 : 8); seed++) {
+            uint64_t took_ms = come_together(&cases[i].sets, seed);
 
             story_note(&times, took_ms);
-            walks_ms += cases[i].is_for_old ? took_ms : 0;
-            slices_ms += cases[i].is_for_old ? come_together(&cases[i].sets, seed, true) : 0;
         }
         story_bound(&times, cases[i].within_ms,
-                    cases[i].within_ms + 400 * (uint64_t)cases[i].is_for_old);
+                    cases[i].within_ms + 400 * (uint64_t)cases[i].is_small);
     }
-    /* When the first exchange comes moves a single time by more than the two ways differ. */
-    assert_true(slices_ms >= walks_ms * 19 / 20);
 }
 
 /* None, or some below bound. */
@@ -337,7 +284,7 @@ static void test_any_sets(void **state)
         sets.first = some(&lots, 120);
         sets.second = some(&lots, 120);
         printf("seed: GOSSIP_TEST_SEED=%" PRIu64 "\n", seed);
-        come_together(&sets, seed, false);
+        come_together(&sets, seed);
     }
 }
 

@@ -59,8 +59,7 @@ static pid_t start(const char *program, struct words *words, int space, const ch
     return pid;
 }
 
-/* Older programs read no configuration file and do not know all options. So they get the settings
- * of the script as words, and no others. */
+/* The program may be another version, so it gets the settings of the script and no others. */
 static void add_settings(const struct settings *settings, struct words *words)
 {
     for (size_t i = 0; i < settings->count; i++) {

@@ -140,14 +140,6 @@ static double number_of(const char *value, const char **ret_unit)
     return end > value && end == value + strspn(value, "+-.0123456789") ? number : (double)NAN;
 }
 
-/* The table behind the figure of one plain run keeps the columns that it had in 0.5.0. */
-static size_t column_count(const struct sweep *sweep)
-{
-    bool is_plain = sweep->count == 1 && sweep->parameters->count == 0 && !sweep->is_csv;
-
-    return is_plain && measure_of(sweep) < COVERAGE ? COVERAGE : FAILED;
-}
-
 /* A parameter that is called like another column gets its $. */
 static void add_csv_head(const struct sweep *sweep, struct csv *csv)
 {
@@ -163,7 +155,7 @@ static void add_csv_head(const struct sweep *sweep, struct csv *csv)
     }
     csv_add(csv, "seed");
     csv_add(csv, "passed");
-    for (size_t i = 0; i < column_count(sweep); i++)
+    for (size_t i = 0; i < FAILED; i++)
         csv_add(csv, measures[i].column);
     csv_end_row(csv);
 }
@@ -192,7 +184,7 @@ void sweep_print_csv(const struct sweep *sweep, struct text *ret_text)
             add_csv_value(parameter_value(&sweep->parameters->items[j]), &csv);
         csv_add_count(&csv, row->seed);
         csv_add(&csv, row->passed ? "true" : "false");
-        for (size_t j = 0; j < column_count(sweep); j++)
+        for (size_t j = 0; j < FAILED; j++)
             csv_add_number(&csv, row->values[j]);
         csv_end_row(&csv);
     }

@@ -77,11 +77,4 @@ void api_handle_export(struct api *api, const struct subject *subject,
     if (!out || !response->stream)
         return;
     note_export(api, name == NULL, &response->notice);
-    if (api_is_set(request, "unsigned"))
-        archive_export_unsign(out->archive);
-    else if (!archive_export_is_signed(out->archive))
-        text_print(
-            &response->notice,
-            "%sthe archive is not signed as complete, so that members before 0.3.0 can read it",
-            response->notice.size > 0 ? "; " : "");
 }

@@ -25,7 +25,7 @@ struct lag {
     uint64_t round_trip_ms;
     enum lag_level level;
     struct state_word shown_as; /* The state for people, by health_state(). */
-    const char *state;          /* The released word of the JSON. */
+    const char *state;          /* The word of the JSON. */
     struct text why;            /* The same as a sentence without its subject. */
 };
 

@@ -284,14 +284,12 @@ static void add_fields(const struct subject *subject, const struct metric *table
 {
     struct metric metric = *table;
 
-    for (unsigned turn = 0; turn < JSON_FIELD_TURNS; turn++) {
-        for (const struct json_field *field = table->fields; field->name; field++) {
-            metric.name = field->metric;
-            metric.help = field->help;
-            metric.row = (const char *)table->row + field->offset;
-            if (field->metric && field->turn == turn)
-                add_metric(subject, &metric, text);
-        }
+    for (const struct json_field *field = table->fields; field->name; field++) {
+        metric.name = field->metric;
+        metric.help = field->help;
+        metric.row = (const char *)table->row + field->offset;
+        if (field->metric)
+            add_metric(subject, &metric, text);
     }
 }
 

@@ -109,10 +109,6 @@ static void answer_complete(const struct subject *subject, const struct api_wait
                    count, count == 1 ? "" : "s");
     else
         json_count("confirmed_by", count, &response->body);
-    if (members_add_names(subject, members_is_before_0_3, NULL, &response->notice) > 0)
-        text_add(&response->notice,
-                 ": a version before 0.3.0 still talks to members that are removed or have left, "
-                 "and 0.1.0 also to evicted ones; upgrade it");
     if (host_alarm_count(subject->gossip) > 0) {
         begin_notice(response);
         text_add(&response->notice, "a revoked key has signed meanwhile; see `gossip status`");

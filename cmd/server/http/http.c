@@ -160,8 +160,6 @@ static bool handle(struct exchange *exchange, const char *method, const char *pa
     struct api_argument *arguments = connection_arguments(exchange->connection, &count);
     const char *agent = connection_header(exchange->connection, "User-Agent");
     bool is_verb = exchange->http->asker == API_OPERATOR && agent && strcmp(agent, "gossip") == 0;
-    /* That package gives no name, and a length also for a GET. */
-    bool is_python = !agent && connection_header(exchange->connection, "Content-Length");
 
     if (!arguments)
         return false;
@@ -176,7 +174,6 @@ static bool handle(struct exchange *exchange, const char *method, const char *pa
                               .permit = exchange->caller->permit,
                               .is_verb = is_verb,
                               .may_wait = !exchange->is_retried,
-                              .is_python = is_python,
                               .wants_events = accept_prefers_events(&exchange->accept),
                               .last_id = connection_header(exchange->connection, "Last-Event-ID"),
                               .body = exchange->body,

@@ -72,7 +72,6 @@ void omissions_merge(struct omissions *sum, const struct omissions *more)
 {
     omissions_add_nodes(sum, more->nodes);
     sum->has_more_nodes = sum->has_more_nodes || more->has_more_nodes;
-    sum->lacks_reserve = sum->lacks_reserve || more->lacks_reserve;
     sum->is_lax = sum->is_lax || more->is_lax;
     for (enum omission i = 0; i < OMISSIONS; i++)
         omissions_add(sum, i, more->counts[i], more->lines[i]);
@@ -86,11 +85,6 @@ static bool print(const struct omissions *omissions, bool may_point, struct text
     if (*omissions->nodes)
         text_print(ret_text, "note: checks left out %s%s(not running, or no member)\n",
                    omissions->nodes, omissions->has_more_nodes ? "and more " : "");
-    if (omissions->lacks_reserve)
-        text_add(
-            ret_text,
-            "note: a simulated node without store-max has no reserve for deletes and pruning "
-            "on a full disk; to give it one like a real node, add `config * store-max = 1GiB`\n");
     for (enum omission i = 0; i < OMISSIONS; i++) {
         if (omissions->counts[i] == 0)
             continue;

@@ -34,8 +34,7 @@ struct omissions {
      * runs of a sweep can have different nodes. */
     char nodes[160];
     bool has_more_nodes;
-    bool lacks_reserve; /* A simulated node without store-max has had a full disk. */
-    bool is_lax;        /* The run fails with --strict. */
+    bool is_lax; /* The run fails with --strict. */
 };
 
 void omissions_add(struct omissions *omissions, enum omission kind, uint64_t count, unsigned line);

@@ -67,7 +67,6 @@ uint32_t sim_author(struct sim *sim, struct gossip *gossip, uint32_t author);
 void sim_copy_clock(struct sim *sim, struct gossip *gossip, const struct gossip_vclock *clock,
                     struct counts *ret_counts);
 void sim_see_floor(struct sim *sim, unsigned number);
-void sim_see_disk(struct sim *sim, unsigned number);
 void sim_see_ends(struct sim *sim, unsigned line);
 bool sim_goes_on(struct sim *sim);
 

@@ -8,8 +8,7 @@
 #include "cmd/server/node/options.h"
 #include "cmd/sim/world/world.h"
 
-/* The statements that are older than config; of most, only the last one counts. An older program
- * may get these lines, and it reads a period only without a unit. */
+/* The statements that are short for a line of config. Of most, only the last one counts. */
 static void add_short_form(const struct script *script, const struct statement *statement,
                            unsigned node, struct text *text)
 {

@@ -81,13 +81,6 @@ void world_fill_disk(struct world *world, unsigned number, uint64_t bytes)
         world_narrate(world, "the disk of n%u has %" PRIu64 " bytes left", number + 1, bytes);
 }
 
-bool world_lacks_reserve(const struct world *world, unsigned number)
-{
-    const struct world_node *node = &world->nodes[number];
-
-    return node->is_short_of_room && node->store_max == 0 && !world->options.has_reserve;
-}
-
 void world_slow_disk(struct world *world, unsigned number, uint32_t sync_ms)
 {
     struct world_node *node = &world->nodes[number];

@@ -194,17 +194,13 @@ enum exit_code batcher_flush(struct batcher *batcher)
 {
     struct text answer = {0};
     enum exit_code code;
-    bool is_too_old;
 
     if (batcher->count == 0)
         return EXIT_OK;
     code = request_batch(batcher, &answer);
-    is_too_old = batcher->status == 404 ||
-                 (batcher->status == 400 && strstr(room_text(&answer), "deletes is not known"));
-    batcher->takes_only_puts = batcher->takes_only_puts || is_too_old;
     /* One value that is too large fails the whole batch, but the rows before it are to be written.
      */
-    if (is_too_old || batcher->status == 413)
+    if (batcher->status == 413)
         code = EXIT_OK;
     else if (answer.size > 0 || code == EXIT_OK)
         code = take_lines(batcher, answer.data, code);
@@ -230,8 +226,7 @@ enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row,
     size_t bytes = strlen(row->key) + row->size + (row->context ? strlen(row->context) : 0);
     enum exit_code code = EXIT_OK;
 
-    if (bytes > BYTES_MAX || batcher->is_unbatched ||
-        (batcher->takes_only_puts && !is_plain_put(row)))
+    if (bytes > BYTES_MAX || batcher->is_unbatched)
         return batcher_send(batcher, row, tag, 0);
     if (batcher->count == BATCHER_ROWS_MAX || batcher->bytes + bytes > BYTES_MAX)
         code = batcher_flush(batcher);

@@ -1,6 +1,6 @@
 /*
  * Sends many puts and deletes to a running node, in batches that share commits. A row gets a
- * request of its own if it is too large for a batch, or if the node is too old for that batch.
+ * request of its own if it is too large for a batch.
  *
  * The calls complain of each error. After one, only batcher_clear() may follow.
  */
@@ -60,7 +60,6 @@ struct batcher {
     size_t count;
     size_t capacity;
     size_t bytes;
-    bool takes_only_puts; /* The node has refused a batch with more. */
 };
 
 /* Adds a row, and may send it. What it points to must live until the next batcher_flush(). A row

@@ -94,7 +94,7 @@ static int add_event(struct gossip_node *node, const struct author *author, uint
 }
 
 /* Adds the certificates of members that the evicted one has admitted, so that these members stay.
- * Each certificate looks like the last event of an epoch; older versions ignore such an entry. */
+ * Each certificate looks like the last event of an epoch. */
 static void add_admitted(const struct gossip_node *node, const uint8_t *key,
                          struct remains *remains)
 {
@@ -297,16 +297,6 @@ int gossip_evict_after(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]
 bool evict_is_only_removed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     return standing_is_named(gossip->node, key) && !cuts_key_is_evicted(gossip->node, key);
-}
-
-bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
-{
-    struct remains remains = {0};
-    bool is_news;
-    int error = find_remains(gossip->node, key, NULL, &remains, &is_news);
-
-    free(remains.last);
-    return error >= 0 && remains.count > GOSSIP_EVICTION_EPOCHS_MAX;
 }
 
 static int take_removal(struct gossip *gossip, const uint8_t *keys, size_t count,

@@ -8,16 +8,12 @@
 #include "gossip/sync/contact/greet.h"
 
 enum {
-    /* For this long after its start, a node ignores the first hello of a clone (a process with our
-     * key). The clone may be the one in use and run 0.1.0, which would stop at any welcome from
-     * us. */
-    YOUNG_PERIODS = 5,
+    /* A meeting with a clone is open until so long after its last word. */
+    OPEN_PERIODS = 5,
     /* A copy that has run for this long counts as in use, even if it has written nothing. */
     SETTLED_MS = 600000,
     /* A clone that was silent for longer than this counts as a new one. */
     FORGOTTEN_MS = 600000,
-    /* A copy answers this many hellos of its clone only with hellos of its own. */
-    HELLOS_UNANSWERED = 3,
     /* The least pause between challenges of one peer, which replayed hellos can cause too. */
     CHALLENGE_PERIODS = 5,
 };
@@ -32,11 +28,6 @@ enum standing {
 static uint64_t age_ms(const struct gossip_node *node)
 {
     return node->now_ms - node->lasting.start.ms;
-}
-
-static bool is_young(const struct gossip_node *node)
-{
-    return age_ms(node) < node_periods(node, YOUNG_PERIODS);
 }
 
 static enum standing standing_of(const struct gossip_node *node)
@@ -67,42 +58,21 @@ static void meet(struct gossip_node *node, uint64_t boot_id)
     clone->heard_ms = node->now_ms;
 }
 
-static bool may_answer(const struct gossip_node *node)
-{
-    unsigned unanswered = standing_of(node) == STANDS_AS_COPY ? HELLOS_UNANSWERED : is_young(node);
-
-    return node->clone.hellos > unanswered;
-}
-
 int clone_hello(struct gossip_node *node, const struct gossip_address *address,
                 const struct wire_hello *hello)
 {
     int error;
 
     meet(node, hello->boot_id);
-    node->clone.hellos++;
-    if (!may_answer(node))
-        return dialer_try_unknown(node, address, true);
     error = greet_answer_clone(node, address, hello, node->clone.claim);
     return error < 0 ? error : dialer_try_unknown(node, address, false);
-}
-
-/* Whether the clone goes on and this node stops. */
-static bool is_outdone(const struct gossip_node *node, const struct wire_hello *welcome)
-{
-    if (welcome->counter != 0)
-        return welcome->counter > node->clone.claim;
-    /* Version 0.1.0 makes no claim. If it counts more boots than we do, it started later, from a
-     * copy of our files. */
-    return standing_of(node) != STANDS_IN_USE ||
-           (is_young(node) && welcome->boot_count <= node->boot.count);
 }
 
 int clone_welcome(struct gossip_node *node, const struct gossip_address *address,
                   const struct wire_hello *welcome)
 {
     meet(node, welcome->boot_id);
-    if (is_outdone(node, welcome))
+    if (welcome->counter > node->clone.claim)
         return epoch_yield(node, address);
     node->clone.is_settled = true; /* The clone stops when it hears our claim. */
     return GOSSIP_OK;
@@ -113,7 +83,7 @@ bool clone_is_open(const struct gossip_node *node)
     const struct clone *clone = &node->clone;
 
     return clone->is_met && !clone->is_settled &&
-           node->now_ms - clone->heard_ms < node_periods(node, YOUNG_PERIODS);
+           node->now_ms - clone->heard_ms < node_periods(node, OPEN_PERIODS);
 }
 
 int clone_challenge(struct gossip_node *node, struct peer *peer, const struct keyring_entry *entry,

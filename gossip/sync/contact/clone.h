@@ -31,7 +31,6 @@ struct clone {
     bool is_met;
     uint64_t boot_id; /* The clone's boot id. */
     uint64_t claim;   /* Our claim against the clone. */
-    unsigned hellos;  /* How many hellos the clone has sent. */
     uint64_t heard_ms;
     bool is_settled; /* The clone's claim is known, and the clone must stop. */
 };

@@ -1,7 +1,6 @@
 #include "gossip/sync/contact/skew.h"
 
 #include "gossip/base/least.h"
-#include "gossip/state/abilities.h"
 #include "gossip/state/outbox.h"
 
 enum {
@@ -72,8 +71,6 @@ static void want_answer(struct gossip_node *node, struct peer *peer)
 {
     struct skew_peer *skew = &peer->rings->skew;
 
-    if (!peer_can(peer, CAN_TELL_TIME))
-        return;
     if (!skew->is_waiting)
         skew->since_ms = node->now_ms;
     skew->is_waiting = true;
@@ -91,7 +88,7 @@ static void survey(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = alive_at(node, (i + node->boot.id) % node->peers.met_count);
 
-        if (peer == NULL || !peer_can(peer, CAN_TELL_TIME))
+        if (peer == NULL)
             continue;
         if (count++ < SURVEYED || differs(&peer->rings->skew) || peer->rings->skew.has_asked)
             want_answer(node, peer);

@@ -9,7 +9,7 @@
  * Most comparisons find nothing, as after an eviction that cuts no event. But a node cannot know
  * that beforehand: the peer may have had events behind the cut that the node never saw. So it first
  * asks for the hash of each range of the list, and reads only the ranges in which its own values
- * have another hash. A peer older than 0.6.0 has no such hashes, and sends its whole list.
+ * have another hash.
  *
  * A node that takes values in this way can be lied to. So those of its peers that lack no value
  * read its list too, and delete again what they know to be replaced (floors/revived.h).

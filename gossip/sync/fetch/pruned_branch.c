@@ -6,7 +6,6 @@
 #include "gossip/floors/proving.h"
 #include "gossip/members/holdings.h"
 #include "gossip/publish/originals.h"
-#include "gossip/state/abilities.h"
 
 /* We delay writing copies until the whole branch is read, since a later event may replace a put. A
  * slow peer can delay them for at most this long. */
@@ -19,9 +18,9 @@ static bool is_sought(const struct gossip_node *node, const struct author *autho
     return is_forked_own(node, author) && author->stored.floor < author->stored.cut;
 }
 
-bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer)
+bool pruned_branch_is_sought(const struct gossip_node *node)
 {
-    if (node->has_left || !peer_can(peer, CAN_MEND_PRUNED_FORKS))
+    if (node->has_left)
         return false;
     for (const struct author *author = node->authors.cut; author != NULL;
          author = author->next_cut) {

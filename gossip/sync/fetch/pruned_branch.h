@@ -19,8 +19,8 @@ struct pruned_branch {
     uint8_t hash[GOSSIP_HASH_SIZE]; /* The hash of the event at seq. */
 };
 
-/* Whether we look for such a branch, and this peer could show one. */
-bool pruned_branch_may_be_at(const struct gossip_node *node, const struct peer *peer);
+/* Whether we look for such a branch. */
+bool pruned_branch_is_sought(const struct gossip_node *node);
 
 /* Begins with the next own author that has forked. Returns 1 and its first query, or 0 if none is
  * left. Call it only if reissue_rests(): a whole branch gives better copies. NOMEM. */

@@ -119,8 +119,7 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
     struct amnesia *amnesia = &node->amnesia;
     bool is_place = strcmp(meta->name, "place") == 0;
 
-    /* The first version saved it as "fingerprint". That record stays as it was, in case the first
-     * version comes back. */
+    /* The first release saved it as "fingerprint". */
     if (is_place || (strcmp(meta->name, "fingerprint") == 0 && !amnesia->has_place)) {
         if (meta->bytes == NULL || meta->size != GOSSIP_HASH_SIZE)
             return GOSSIP_ERR_DAMAGED;

@@ -297,8 +297,7 @@ static int settle(struct gossip_node *node, int error)
 
 static void fetch_authors(struct gossip_node *node, struct gap *gap)
 {
-    struct query query = {.kind = QUERY_AUTHORS,
-                          .is_packed = node->peers.items[gap->fetch.peer]->acks};
+    struct query query = {.kind = QUERY_AUTHORS, .is_packed = true};
 
     fetch_page(node, &gap->fetch, &query, 0);
 }
@@ -521,8 +520,7 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     if (result < 0)
         return result;
     fetch_clear(&gap->fetch);
-    if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT &&
-        (node->peers.items[gap->fetch.peer]->holdings.flags & RECEIPT_SHARES_LINKS) != 0)
+    if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT)
         next = (struct query){.kind = QUERY_LINKS};
     next.is_packed = gap->roster.count > 0 && next.kind != QUERY_LINKS;
     if (next.kind == QUERY_AUTHORS || (next.kind != 0 && node_keeps_events(node)))

@@ -8,8 +8,8 @@
  *
  * THE STATES
  *
- * For each peer, the fitness is unknown, asked for, or told. What it has told is a level, and from
- * 0.7.0 on also a rate. A new boot of the peer makes both unknown.
+ * For each peer, the fitness is unknown, asked for, or told. What it has told is a level and
+ * a rate. A new boot of the peer makes both unknown.
  *
  * THE RULES
  *

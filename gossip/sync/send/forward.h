@@ -24,8 +24,7 @@
  *   4. While a writer on a dear line is watching, it does not serve its events to the nodes that
  *      the forwarder hears, since the line would carry them again. It does if two forwarders in a
  *      row have failed, or if a peer keeps asking for an event that the monitor has long had.
- *   5. Versions before 0.6.0 do not answer, so they are never chosen.
- *   6. Peers on the writer's LAN get its events directly. While it answers them, they leave the
+ *   5. Peers on the writer's LAN get its events directly. While it answers them, they leave the
  *      other sites to it, for several times what one copy takes, while those sites get further.
  *
  * forward_check() asserts the states, and that the monitor is not the forwarder.

@@ -10,7 +10,6 @@
 #include "gossip/history/issued.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
-#include "gossip/state/abilities.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/rtt.h"
@@ -308,27 +307,6 @@ static int send_chunk(struct gossip_node *node, const struct offered_page *offer
                           (struct wire_bytes){bytes, message.size});
 }
 
-/* Returns 1 if peer must not get our floor, else 0. A peer that has mended a fork may be restored
- * to a version before 0.4.0, which cannot read the lists of its pruned copies. With our floor it
- * would write those copies again, and bring old values back. */
-static int would_copy_again(struct gossip_node *node, struct peer *peer)
-{
-    struct issued issued = {0};
-    int error;
-
-    if (peer_can(peer, CAN_MEND_PRUNED_FORKS))
-        return 0;
-    if (!peer->holdings.misreads_floor && node->authors.cut != NULL) {
-        error = issued_find_kept(node, peer->certificate.key, &issued);
-        if (issued.has_list)
-            holdings_note_misreading(peer);
-        issued_clear(&issued);
-        if (error < 0)
-            return error;
-    }
-    return peer->holdings.misreads_floor;
-}
-
 /* Only the owner of an author gets the events behind its cut. */
 static bool may_ask(const struct gossip_node *node, const struct peer *peer,
                     const struct query *query)
@@ -339,6 +317,9 @@ static bool may_ask(const struct gossip_node *node, const struct peer *peer,
 
     if (peer->has_left)
         return query->kind == QUERY_AUTHORS && !MUSEUM(NEVER_TOLD);
+    if (query->kind == QUERY_AUTHORS &&
+        (holdings_is_too_old(peer) || holdings_must_tell_version(node, peer)))
+        return false; /* It could misread our floor, and bring old values back. */
     return author == NULL ||
            memcmp(author->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0;
 }
@@ -365,11 +346,6 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     offered = place_for(node, peer);
     if (offered->page.size == 0 || offered->peer != peer || offered->request != request) {
-        int is_unfit =
-            query.kind == QUERY_AUTHORS ? would_copy_again(node, node->peers.items[peer]) : 0;
-
-        if (is_unfit != 0)
-            return is_unfit < 0 ? no_room(is_unfit, ret_error) : GOSSIP_DATAGRAM_REFUSED;
         free(offered->page.data);
         *offered = (struct offered_page){.peer = peer, .request = request};
         *ret_error = write_page(node, &query, offered);

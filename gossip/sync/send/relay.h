@@ -9,7 +9,7 @@
  * the remaining receivers, and each node gets one copy. As in broadcasts over Kademlia (Maymounkov
  * and Mazieres, 2002), n nodes take log4(n) steps at most.
  *
- * A relay has to agree first; nodes of 0.1.0 do not answer. A node without a relay in a group
+ * A relay has to agree first. A node without a relay in a group
  * pushes to all nodes of the group. So does one that expects NATs between near nodes.
  */
 #ifndef GOSSIP_RELAY_H
