@@ -151,23 +151,20 @@ GUARD(part_is_lost_only_if_a_later_one_has_arrived_and_it_is_late)
     }
 }
 
-GUARD(questions_for_acks_get_rarer_and_end_for_an_old_peer)
+GUARD(questions_for_acks_get_rarer)
 {
-    for (int acks = 0; is_case(acks, 2); acks++) {
-        uint64_t start_ms;
+    uint64_t start_ms;
 
-        halt(2);
-        start_ms = n1->now_ms;
-        begin_answer(1)->invitations = 0;
-        peer_of(n1, n2)->acks = acks;
-        lose_mail();
-        for (size_t i = 0; i <= 100; i++) {
-            OK(flows_time(n1));
-            n1->now_ms = flows_deadline(n1);
-        }
-        assert_int_equal(count_sent(n1, n2, MESSAGE_ACK), acks ? 100 : 6);
-        assert_true(n1->now_ms - start_ms > 80 * (uint64_t)PATIENCE_MAX_MS);
+    halt(2);
+    start_ms = n1->now_ms;
+    begin_answer(1);
+    lose_mail();
+    for (size_t i = 0; i <= 100; i++) {
+        OK(flows_time(n1));
+        n1->now_ms = flows_deadline(n1);
     }
+    assert_int_equal(count_sent(n1, n2, MESSAGE_ACK), 100);
+    assert_true(n1->now_ms - start_ms > 80 * (uint64_t)PATIENCE_MAX_MS);
 }
 
 GUARD(answers_keep_to_the_limit_of_the_rate)
@@ -286,8 +283,6 @@ GUARD(nothing_flows_to_a_peer_that_is_gone)
             give_removal(n1, by_cluster(), (why == EVICTED ? n2 : n1)->identity->key);
         OK(flows_time(n1));
         assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
-        if (why == RESTARTED)
-            assert_false(peer->acks);
     }
 }
 
@@ -350,7 +345,7 @@ int main(void)
         GUARD_TEST(only_a_later_ack_without_the_request_ends_an_answer),
         GUARD_TEST(new_pull_ends_the_answer_to_the_one_before),
         GUARD_TEST(part_is_lost_only_if_a_later_one_has_arrived_and_it_is_late),
-        GUARD_TEST(questions_for_acks_get_rarer_and_end_for_an_old_peer),
+        GUARD_TEST(questions_for_acks_get_rarer),
         GUARD_TEST(answers_keep_to_the_limit_of_the_rate),
         GUARD_TEST(busy_flow_excuses_a_silent_peer_only_for_a_while),
         GUARD_TEST(answer_to_an_exchange_does_not_stand_for_acks_of_parts),

@@ -83,20 +83,17 @@ GUARD(answer_goes_on_only_behind_parts_that_were_taken)
 
 GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
 {
-    for (int acks = 0; is_case(acks, 2); acks++) {
-        struct wire_part part = begin_pull(2);
-        struct peer *peer = peer_of(n1, n2);
-        uint64_t end_ms = n1->now_ms + (acks ? 40 : 20) * peer_patience(peer);
+    struct wire_part part = begin_pull(2);
+    struct peer *peer = peer_of(n1, n2);
+    uint64_t end_ms = n1->now_ms + 40 * peer_patience(peer);
 
-        peer->acks = acks;
-        part.count = 1000;
-        for (; peer->pull.open && part.index < 200; part.index++) {
-            OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
-            pass(n1, peer_patience(peer) / 2);
-            OK(pull_time(n1));
-        }
-        assert_in_range(n1->now_ms, end_ms, end_ms + peer_patience(peer));
+    part.count = 1000;
+    for (; peer->pull.open && part.index < 200; part.index++) {
+        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+        pass(n1, peer_patience(peer) / 2);
+        OK(pull_time(n1));
     }
+    assert_in_range(n1->now_ms, end_ms, end_ms + peer_patience(peer));
 }
 
 /* For five seconds n3 sends 10 kB a second of a long run. n2 sends as much of the same run, but
@@ -154,7 +151,6 @@ GUARD(no_trick_holds_an_author_back_for_longer)
         peer = peer_of(n1, n2);
         held = author_of(n1, n3);
         assert_int_equal(peer->pull.want_count, 2);
-        peer->acks = true;
         peer->rtt_ms = 5000;
         n1->uplink.patience_ms = GOSSIP_PROMISE_MS + (trick == PAUSES);
         part.request = peer->pull.request;
@@ -233,7 +229,6 @@ GUARD(only_new_data_prolongs_a_pull)
         struct peer *peer = peer_of(n1, n2);
         uint64_t deadline_ms = peer->pull.deadline_ms;
 
-        peer->acks = true;
         part.has_request = i < CASES;
         part.has_introduction = i % CASES == INTRODUCTION || i % CASES == KNOWN_PART;
         part.run = (struct wire_run_part){.present = i % CASES == RUN, .author = zeros};
