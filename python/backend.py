@@ -107,8 +107,8 @@ def has_module(name: str) -> bool:
 def check_needs() -> None:
     """Names all that is missing at once. Without pkg-config, any library may be."""
     compiler = (shlex.split(os.environ.get("CC", "")) or ["cc"])[0]
-    missing = {name: package for name, package in {compiler: "build-essential", **PROGRAMS}.items()
-               if shutil.which(name) is None}
+    programs = {compiler: compiler if compiler == "clang-22" else "build-essential", **PROGRAMS}
+    missing = {name: package for name, package in programs.items() if shutil.which(name) is None}
     packages = set(missing.values())
     for name, package in MODULES.items():
         if "pkg-config" in missing:
@@ -131,9 +131,16 @@ def avoid_broken_cache() -> None:
 
 
 def choose_compiler() -> None:
-    """On Debian, cc is too old for C23."""
-    if shutil.which("bash") and output("bash", ROOT / "scripts/setup", "compiler").strip() == "clang-22":
-        os.environ.setdefault("CC", "clang-22")
+    """On Debian, cc is too old for C23. If no new compiler is there, check_needs() names clang-22."""
+    if os.environ.get("CC") or not shutil.which("bash") or is_new("cc"):
+        return
+    found = output("bash", ROOT / "scripts/setup", "compiler").strip()
+    os.environ["CC"] = found if found == "gcc" else "clang-22"
+
+
+def is_new(compiler: str) -> bool:
+    """Meson judges the exact version."""
+    return shutil.which(compiler) is not None and int(output(compiler, "-dumpversion").split(".")[0] or 0) >= 16
 
 
 def run(*words: str | Path) -> None:
@@ -221,9 +228,9 @@ def compile_c(settings: Settings) -> tuple[dict[str, bytes], str]:
     script = f"{NAME}.data/scripts/gossip"
     bundles = (settings or {}).get("bundle") != "no" and all(map(shutil.which, ["patchelf", "dpkg-query"]))
     targets["gossip_node/gossip" if bundles else script] = "cmd/gossip"
+    choose_compiler()
     check_needs()
     avoid_broken_cache()
-    choose_compiler()
     # Beside the sources, the compiler's command lines are the same each time, so ccache can help.
     parent = ROOT if os.access(ROOT, os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="build-wheel-", dir=parent) as build:

@@ -62,7 +62,7 @@ const struct command command_compact = {
     .summary = "give a stopped node's free room back",
     .usage = "[--dir D] [--json]",
     .text = "Writes the store anew, without the room that pruning has freed. A running node gives\n"
-            "that room back by itself, but a large store of format 3 needs this once. Works\n"
+            "that room back by itself, but a large store from before 0.3.0 needs this once. Works\n"
             "on a stopped node, and needs room for a copy of the contents, here and in TMPDIR.\n",
     .json = "the bytes of all files: {\"before\":27000000,\"after\":90000}",
     .examples = "  gossip stop --dir n1 && gossip compact --dir n1\n",

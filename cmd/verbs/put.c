@@ -91,15 +91,9 @@ static bool check_condition(const struct writing *writing)
     return !line->ended;
 }
 
-static enum exit_code check_node(const struct writing *writing)
-{
-    return check_condition(writing) ? EXIT_OK : writing->line->code;
-}
-
 static enum exit_code run_put(struct command_line *line)
 {
     struct writing writing = {line, {.method = "PUT", .retry_ms = ASK_RETRY_MS}};
-    enum exit_code code;
     int count;
 
     command_line_read(line, &writing);
@@ -112,8 +106,7 @@ static enum exit_code run_put(struct command_line *line)
         writing.question.body = line->arguments[1];
         writing.question.size = strlen(line->arguments[1]);
     }
-    code = check_node(&writing);
-    return code == EXIT_OK ? write_key(&writing, line->arguments[0]) : code;
+    return check_condition(&writing) ? write_key(&writing, line->arguments[0]) : line->code;
 }
 
 static bool check_prefix(struct writing *writing)
@@ -135,7 +128,6 @@ static bool check_prefix(struct writing *writing)
 static enum exit_code run_delete(struct command_line *line)
 {
     struct writing writing = {line, {.method = "DELETE", .retry_ms = ASK_RETRY_MS}};
-    enum exit_code code;
     bool is_many;
 
     command_line_read(line, &writing);
@@ -146,9 +138,8 @@ static enum exit_code run_delete(struct command_line *line)
     if (is_many ? !check_prefix(&writing)
                 : !command_line_check(line, 1, 1) || !keyed_check(line, line->arguments[0]))
         return line->code;
-    code = check_node(&writing);
-    if (code != EXIT_OK)
-        return code;
+    if (!check_condition(&writing))
+        return line->code;
     if (!is_many)
         return write_key(&writing, line->arguments[0]);
     return delete_prefix(line,

@@ -26,8 +26,10 @@ export function connect(url, token, { silenceMs = SILENCE_MS } = {}) {
     // With full=1, an author has the same name in every answer.
     const target = new URL(`${url.replace(/\/$/, "")}/v1/${path}?${new URLSearchParams({ ...query, full: 1 })}`);
     const options = { method, signal, timeout: silenceMs, headers: { Authorization: `Bearer ${token}` } };
-    const request = (target.protocol === "https:" ? https : http).request(target, options, resolve);
-    request.on("timeout", () => request.destroy(new Error("the node is silent"))).on("error", reject).end(body);
+    const request = (target.protocol === "https:" ? https : http).request(target, options);
+    let open = request; // Once the answer has begun, its reader must get the error.
+    request.on("response", (answer) => resolve(open = answer)).on("error", reject);
+    request.on("timeout", () => open.destroy(new Error("the node is silent"))).end(body);
   });
 
   // Repeats a request while the node is away. That is safe for a read, and for a write with `once`.
@@ -53,7 +55,7 @@ export function connect(url, token, { silenceMs = SILENCE_MS } = {}) {
     for (; ; await pause(Math.random() * 20, null, { signal })) {
       const found = await ask("GET", { key, complete: 1 }, signal);
       const terms = { key, context: found.context, if: "unchanged", once: randomUUID() };
-      const written = await ask("PUT", terms, signal, await change(texts(found)));
+      const written = await ask("PUT", terms, signal, String(await change(texts(found))));
       if (written) return written.dot;
     }
   }

@@ -63,6 +63,16 @@ GUARD(claim_without_a_hash_counts_only_without_room)
     }
 }
 
+GUARD(guess_of_a_neighbour_makes_no_member_too_old)
+{
+    for (int is_guess = 0; is_case(is_guess, 2); is_guess++) {
+        halt(2);
+        OK(holdings_note_report(peer_of(n1, n2), GOSSIP_VERSION_NUMBER(0, is_guess ? 1 : 12, 0),
+                                NULL, false));
+        assert_int_equal(holdings_is_too_old(peer_of(n1, n2)), !is_guess);
+    }
+}
+
 GUARD(only_the_right_hash_confirms_an_own_event)
 {
     static const uint8_t nonce[GOSSIP_NONCE_SIZE];
@@ -182,6 +192,7 @@ int main(void)
         GUARD_TEST(polls_ask_far_members_once_for_each_delivery),
         GUARD_TEST(node_that_is_out_asks_for_no_receipts),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
+        GUARD_TEST(guess_of_a_neighbour_makes_no_member_too_old),
         GUARD_TEST(only_the_right_hash_confirms_an_own_event),
         GUARD_TEST(member_is_overtaken_only_by_a_forced_floor),
     };

@@ -266,7 +266,6 @@ static void write_with_partner(const char *directory)
     static const uint8_t values[] = {
         ALTER, MESSAGE_PAGE, 3, 0, 48, 1, 0, ALTER, MESSAGE_PAGE, 4, 0, 48, 1, 0, TALK, 150, 10,
     };
-    /* The members fall silent first: they seem too old for a renewal. */
     static const uint8_t renewal[] = {
         PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255,
         TALK, 60, 10, DEED, PARTNER_WRITES_MUCH, DEED, PARTNER_RENEWS, TALK, 20, 100,

@@ -1,5 +1,5 @@
 // For examples.py: the flag service's client reaches its node through a front that offers HTTP/2, and a
-// firewall forgets all connections. Prints what the view shows after the next update.
+// firewall forgets all connections. Prints what the view shows after the next update, and its errors.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
@@ -26,9 +26,9 @@ const firewall = await listen(net.createServer((outer) => {
 }));
 
 const node = connect(`https://127.0.0.1:${firewall}`, process.env.GOSSIP_API_TOKEN, { silenceMs: 1000 });
-const view = node.view("flag/");
-await view.has(await node.update("flag/pay", () => "old"));
+const errors = new Set(), view = node.view("flag/", (error) => errors.add(error.message));
+await view.has(await node.update("flag/pay", () => 1));
 for (const end of flows) end.unpipe().pause();
-await view.has(await node.update("flag/pay", ([value]) => `${value} and new`));
-console.log(...view.values.get("flag/pay"));
+await view.has(await node.update("flag/pay", ([value]) => Number(value) + 1));
+console.log(...view.values.get("flag/pay"), ...errors);
 process.exit(0);

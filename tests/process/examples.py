@@ -84,7 +84,7 @@ class FlagServiceTest(SidecarFixture):
         done = subprocess.run(["node", Path(__file__).with_name("dead_connection.mjs"), self.url], cwd=self.root,
                               env=environment(GOSSIP_API_TOKEN=FLAGS, NODE_EXTRA_CA_CERTS="cert.pem"),
                               capture_output=True, text=True, timeout=5 * PATIENCE, check=False)
-        self.assertEqual((done.returncode, done.stdout), (0, "old and new\n"), done.stderr)
+        self.assertEqual((done.returncode, done.stdout), (0, "2 the node is silent\n"), done.stderr)
 
     def test_malformed_token_is_not_shown(self):
         self.up()
