@@ -514,6 +514,7 @@ static void hear_box(struct rogue *rogue, unsigned node, const struct gossip_dat
         return;
     box_header_read(datagram->data, &header);
     tie->heard = header.counter;
+    rogue->stats.acks += plain[0] == MESSAGE_ACK;
     if (plain[0] == MESSAGE_DIGEST && size > 1 + GOSSIP_SIGNATURE_SIZE &&
         wire_decode_digest(arena, plain + 1, size - 1 - GOSSIP_SIGNATURE_SIZE, &digest) &&
         digest.step == 1) {

@@ -53,6 +53,8 @@ void rogue_limit(struct world *world, const struct write_limit *limit);
 struct rogue_stats {
     uint64_t wrongs[WRONGS]; /* How often it did each. */
     uint64_t pages;          /* Pages of floors that it has given. */
+    uint64_t parts;          /* That it has sent, */
+    uint64_t acks;           /* and that it has got. */
 };
 
 /* All zero if world has no rogue. */

@@ -111,10 +111,11 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
     struct query query = {0};
 
     read_bytes(&ask, 2 + 8); /* It sends all chunks, whichever are wanted. */
-    if (!ask.failed && query_read(ask.data + ask.offset, ask.size - ask.offset, &query) &&
-        (query.kind == QUERY_AUTHORS || query.kind == QUERY_KEPT) &&
-        borrow_page(rogue->world, node, &query, &whole))
-        spoil(rogue, &whole, &page);
+    if (!ask.failed && query_read(ask.data + ask.offset, ask.size - ask.offset, &query)) {
+        query.is_packed = false; /* So that spoil() can read the items. */
+        if (query_is_of_floor(&query) && borrow_page(rogue->world, node, &query, &whole))
+            spoil(rogue, &whole, &page);
+    }
     if (rogue->identity->certificate.limit.is_set && query.kind >= QUERY_AUTHORS &&
         query.kind <= QUERY_LIST_HASH)
         checker_report(rogue->world->checker, INVARIANT_LIMITS,

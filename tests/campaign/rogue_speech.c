@@ -68,6 +68,7 @@ void rogue_say(struct rogue *rogue, unsigned node, enum message_kind kind, const
     uint8_t data[GOSSIP_DATAGRAM_MAX];
     size_t plain_size = 1 + size;
 
+    rogue->stats.parts += kind == MESSAGE_PART;
     assert(plain_size + (kind == MESSAGE_DIGEST ? GOSSIP_SIGNATURE_SIZE : 0) <= sizeof(plain));
     /* Whatever it pushes or answers, it may call a light push. */
     if (kind == MESSAGE_PART && does(rogue, WRONG_FORWARDS) && header.counter % 3 != 0)

@@ -85,6 +85,8 @@ static bool withhold(void *context, unsigned from, unsigned to,
 
     if (cheat->forwarder == NODES && node_forwarder(writer) != NULL) {
         cheat->forwarder = world_find_key(cheat->world, node_forwarder(writer)->certificate.key);
+        if (cheat->other == cheat->forwarder)
+            cheat->other = OFFICE;
         if (cheat->way == SERVES_ONLY_MONITOR)
             cheat->other =
                 world_find_key(cheat->world, writer->forwarding.monitor->certificate.key);

@@ -193,6 +193,7 @@ STORY(holder_was_asked_too_early, .stores = ON_SQLITE)
     assert_true(world_run_until(world, n1_knows, 3 * STORY_MINUTE_MS));
     world_run(world, STORY_MINUTE_MS);
     story_unlink(world, 0, 3);
+    world_run(world, STORY_SECOND_MS); /* Parts may still be on their way. */
     world_fill_disk(world, 3, UINT64_MAX);
     story_link(world, 2, 3);
     story_await(world, 3, 0, 3);

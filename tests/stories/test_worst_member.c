@@ -12,6 +12,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
 #include "tests/campaign/rogue.h"
@@ -44,7 +45,7 @@ struct cost {
     uint64_t forged;   /* datagrams whose signature they found wrong, */
     uint64_t read_bytes;
     uint64_t saved_events;
-    uint64_t sent;
+    uint64_t sent; /* Apart from an ack for every second part that the member has sent. */
     uint64_t sent_bytes;
     uint64_t authors;    /* Known at the end, at all nodes. */
     uint64_t held_bytes; /* The most that any node had at a time. */
@@ -171,6 +172,7 @@ static void sum_up(void)
         cost->forged += stats.datagrams[GOSSIP_DATAGRAM_FORGED];
         cost->authors += gossip_author_count(world_gossip(world, i));
     }
+    cost->sent -= least(rogue_stats(world).acks, rogue_stats(world).parts / 2);
     qsort(cost->late_ms, cost->deliveries, sizeof(cost->late_ms[0]), compare);
 }
 

@@ -302,6 +302,8 @@ STORY(listings_agree_with_a_model, .seeds = 3, .is_dear = true)
             write_drawn(world, &lots, blind_context);
             world_run(world, splitmix_below(&lots, TURN_MS));
         }
+        for (unsigned i = 0; i < NODES; i++) /* Only then does each compare itself with all. */
+            gossip_members_ask(world_gossip(world, i));
         story_settle(world);
         gossip_members_ask(world_gossip(world, 0));
         story_settle(world);
