@@ -54,10 +54,9 @@ struct gossip_directory_options {
     size_t join_count;        /* 0: an invited node joins its inviter. */
     bool is_observer; /* Keep only the clock, in the file store clock.json, which is made if it is
                          missing. store.db is not needed. */
-    const struct gossip_options
-        *node; /* Further options for gossip_create(). Leave store, table,
-                  transport, identity and joins at zero. time and machine_boot are filled in; so is
-                  saver, for this directory. */
+    const struct gossip_options *node; /* Further options for gossip_create(). Leave store, table,
+                                          transport, identity and joins at zero. time is filled in;
+                                          so is saver, for this directory. */
 };
 
 /*

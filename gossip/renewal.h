@@ -38,8 +38,9 @@ uint32_t gossip_generation(const struct gossip *gossip);
  * Save *ret_identity, destroy the gossip, and create one with the new identity on the same store.
  * It goes on as a new author. After a crash in between, repeat the call.
  *
- * Events of the old key that only other nodes have would be lost, so be in step first. SET_BACK
- * (the node may lack own events, or has yet to write some again), RENEWED (cluster is not current),
+ * Events of the old key that only other nodes have would be lost. So after a reboot or a restore,
+ * the node must first have been in step with each member. SET_BACK (it has not, or it has yet to
+ * write some events again), RENEWED (cluster is not current),
  * FOREIGN, LEFT, OBSERVER, FULL, and the errors of gossip_run().
  */
 int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster,

@@ -79,7 +79,7 @@ struct gossip_publication {
     bool deletes;        /* Deletes the value of key. There is no data. */
     const char *context; /* From gossip_values_context(): the event replaces the values that were
                             shown with it, and no others. NULL: it replaces those that seen covers;
-                            without seen, all that this node holds. */
+                            without seen, all that this node holds when it is asked. */
     /* For a put; 0: it does not expire. A node deletes this one value once it has held it for so
      * long, in its own running time. Other values of the key stay, and so does a later put. This is
      * no lease: the value lives longer while no node that holds it runs and can write. */

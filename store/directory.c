@@ -20,6 +20,7 @@
 #include "gossip/library/host.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
+#include "store/create.h"
 #include "store/inviter_file.h"
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
@@ -231,7 +232,7 @@ int directory_start(const char *path, struct gossip_options options, struct comp
     if (ret_saver && error == GOSSIP_OK)
         options.saver = *ret_saver;
     if (error == GOSSIP_OK)
-        error = gossip_create(&options, ret_gossip);
+        error = create_for_owner(&options, owner_of(path), ret_gossip);
     return error == GOSSIP_OK ? error
                               : explain_start(path, !(store->ops->abilities & GOSSIP_STORE_EVENTS),
                                               store->ops->explain(store), error, complaint);
@@ -463,7 +464,6 @@ static int create_node(struct opening *opening, struct gossip_directory *directo
     node->transport = directory->transport;
     node->identity = directory->identity;
     node->joins = opening->joins;
-    gossip_system_boot(node->machine_boot);
     return directory_start(opening->path, *node, &opening->complaint,
                            node->saver == NULL ? &directory->saver : NULL, &directory->gossip);
 }

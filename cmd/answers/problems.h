@@ -40,6 +40,8 @@ enum finding {
     WARNING_REVOCATIONS,
     WARNING_BUDGET,
     WARNING_HOLDING_BACK,
+    WARNING_TWIN,
+    WARNING_EPOCHS,
     WARNING_AUTHORS,
     WARNING_MEMBERS,
     WARNING_MEMBER, /* One is away or behind. It has no word: each member's state has its own. */

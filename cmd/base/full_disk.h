@@ -25,6 +25,11 @@
     "if it is lost, this "                                                                         \
     "process may have the only copy, so let a member catch up before you stop it"
 
+#define NO_TWIN        "the node cannot keep its twin in /dev/shm, so each start counts as a reboot"
+#define NO_TWIN_REMEDY "give the node a tmpfs there that it can write"
+
+#define ONLY_COPIES_REMEDY "keep this disk, and start the node again where a member can reach it"
+
 #define DIRECTORY_GONE_REMEDY                                                                      \
     "if the directory was renamed, give it its name back, or restart the node with the new one, "  \
     "as also after a move to another volume; if it was removed, let other members catch up "       \

@@ -118,8 +118,10 @@ bool input_confirm(const char *verb, const char *question)
 {
     char answer[16] = "";
 
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
-        return true;
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        complain("%s: nothing was changed; to go on all the same, add --yes", verb);
+        return false;
+    }
     ticker_erase();
     fprintf(stderr, "%s [y/N] ", question);
     if (fgets(answer, sizeof(answer), stdin) &&

@@ -17,6 +17,8 @@
 #include "cmd/verbs/common/ask.h"
 #include "gossip/gossip.h"
 #include "store/base/explanation.h"
+#include "store/base/node_files.h"
+#include "store/base/twin_file.h"
 
 enum {
     NODES_DEFAULT = 3,
@@ -183,6 +185,22 @@ static enum exit_code start_all(struct dev *dev, bool *ret_ended)
     return code;
 }
 
+/* A node that was never made has none. */
+static void remove_twin(const char *path)
+{
+    struct gossip_identity *identity;
+    struct complaint complaint;
+    int directory = node_files_open(path, "", &complaint);
+
+    if (directory < 0)
+        return;
+    if (node_files_identity(directory, path, &complaint, &identity) == GOSSIP_OK) {
+        twin_file_remove(gossip_identity_key(identity));
+        gossip_identity_destroy(identity);
+    }
+    close(directory);
+}
+
 static enum exit_code end_all(struct dev *dev)
 {
     for (unsigned i = 0; i < dev->count; i++)
@@ -204,6 +222,8 @@ static enum exit_code end_all(struct dev *dev)
             break;
         poll(NULL, 0, LOOK_MS);
     }
+    for (unsigned i = 0; i < dev->count; i++)
+        remove_twin(dev->nodes[i].directory);
     return child_remove_place(dev->root);
 }
 

@@ -112,7 +112,9 @@ static const struct command_option options[] = {
     {.name = "force",
      OPTION_FLAG(struct evict_options, force),
      .text = "allow the node to evict itself"},
-    {.name = "yes", OPTION_FLAG(struct evict_options, yes), .text = "do not ask on a terminal"},
+    {.name = "yes",
+     OPTION_FLAG(struct evict_options, yes),
+     .text = "go on without asking; without a terminal, the answer is otherwise no"},
     {.name = NULL},
 };
 
@@ -132,7 +134,7 @@ const struct command command_evict = {
         "key as `gossip peers` shows them.\n"
         "\n"
         "The node first waits up to 10 s until it has the events of the nodes that answer.\n"
-        "The command warns of members that do not answer, and asks first on a terminal.\n"
+        "The command warns of members that do not answer, and then asks, or needs --yes.\n"
         "Members that the evicted one had admitted stay. The answer lists them, and the last\n"
         "writes of the member. A second eviction with --after takes those back.\n"
         "\n"

@@ -461,7 +461,9 @@ static const struct command_option import_options[] = {
     {.name = "drop-values",
      OPTION_FLAG(struct source, may_drop),
      .text = "take the file's floor even if it lacks values that this node has"},
-    {.name = "yes", OPTION_FLAG(struct source, is_confirmed), .text = "do not ask on a terminal"},
+    {.name = "yes",
+     OPTION_FLAG(struct source, is_confirmed),
+     .text = "go on without asking; without a terminal, the answer is otherwise no"},
     {.name = "check",
      OPTION_FLAG(struct source, is_only_checked),
      .text =

@@ -119,7 +119,7 @@ const struct command command_node = {
         "the first line, event=ready, has the address and the directory.\n"
         "Other verbs talk to the node through D/api.sock.\n",
     .notes =
-        "A configuration file has lines such as `store-max = 10GB` and `restorable = yes`, and\n"
+        "A configuration file has lines such as `store-max = 10GB` and `restorable = no`, and\n"
         "comments after #. Its relative paths begin at its own directory. A later file wins over\n"
         "an earlier one, and the command line over all, as with `--restorable=no`. The winner\n"
         "replaces a whole list, such as all joins, but only the budgets that it names. An empty\n"

@@ -7,6 +7,7 @@
 
 #include "cmd/base/input.h"
 #include "cmd/verbs/common/ask.h"
+#include "cmd/verbs/common/batcher.h"
 #include "cmd/verbs/parts/publish_lines.h"
 #include "gossip/limits.h"
 
@@ -66,6 +67,8 @@ static enum exit_code run_publish(struct command_line *line)
         code = publish_lines(line->directory, question);
     else if (code == EXIT_OK)
         code = publish_one(*question, line->arguments[0], line->directory);
+    if (code == EXIT_OK && options.lines)
+        batcher_warn_of_budget("publish", line->directory);
     text_clear(&cursor);
     return code;
 }

@@ -185,6 +185,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "incomplete";
     case GOSSIP_NOTICE_DIRECTORY_GONE:
         return "directory-gone";
+    case GOSSIP_NOTICE_NO_TWIN:
+        return "no-twin";
     case GOSSIP_NOTICE_STRANGER:
         return "stranger";
     case GOSSIP_NOTICE_REVIVED:

@@ -16,7 +16,7 @@ static void hash_key(const struct gossip_node *node, const uint8_t *once, size_t
 
 static bool is_own(const struct gossip_node *node, const struct author *author)
 {
-    return memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
+    return identity_had_key(node->identity, author->stored.key);
 }
 
 struct search {

@@ -10,6 +10,7 @@
 #include "gossip/library/disk/floor_export.h"
 #include "gossip/library/disk/lost_files.h"
 #include "gossip/library/disk/room.h"
+#include "gossip/library/disk/side_file.h"
 #include "gossip/library/event_copy.h"
 #include "gossip/library/host.h"
 #include "gossip/library/notices.h"
@@ -31,10 +32,13 @@ struct gossip {
     unsigned no_memory;      /* Batches in a row that were dropped. */
     struct gossip_side side; /* As it was last written. */
     bool has_side;
-    uint64_t saved_have; /* The last own event of its epoch that is in the store. */
-    bool is_saving;      /* See host_is_saving(). */
-    bool had_values;     /* The node was complete before the present batch. */
-    bool is_stale;       /* The node is ahead of the store and must be made again. */
+    struct own_twin twin;
+    struct held_when_asked *last_held; /* waiting_puts.c. The next put may share it. */
+    uint64_t noted_ticket;             /* All puts up to this one that still wait have theirs. */
+    uint64_t saved_have;               /* The last own event of its epoch that is in the store. */
+    bool is_saving;                    /* See host_is_saving(). */
+    bool had_values;                   /* The node was complete before the present batch. */
+    bool is_stale;                     /* The node is ahead of the store and must be made again. */
     uint64_t deadline_ms;
     uint64_t checks; /* Virtual worlds set 1: the node then checks its state after each batch. */
 

@@ -16,6 +16,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/contact/authentication.h"
+#include "gossip/sync/recovery/forgotten.h"
 
 uint32_t gossip_generation(const struct gossip *gossip)
 {
@@ -118,7 +119,35 @@ uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSI
     return count;
 }
 
-int renew_check_node(const struct gossip *gossip)
+bool renew_may_lose_at(const struct gossip *gossip, size_t index)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct peer *peer = node->peers.items[index];
+
+    if (!holdings_takes_part(peer) || node->standing.end != NULL)
+        return false;
+    if (node->forgotten.is_open)
+        return forgotten_may_be_at(node, peer);
+    /* A node that has written without confirmation may have been set back without noticing. */
+    return !epoch_has_all_events(node) || node->amnesia.alone_seq != 0;
+}
+
+bool renew_may_lose(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    if (cuts_key_is_evicted(node, node->identity->key))
+        return false;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (renew_may_lose_at(gossip, i))
+            return true;
+    }
+    /* A store that was set back may have lost its members too. */
+    return node->amnesia.evidence != 0 && !epoch_has_all_events(node) &&
+           node->peers.current_count == 0;
+}
+
+int renew_check_node(const struct gossip *gossip, bool accepts_loss)
 {
     const struct gossip_node *node = gossip->node;
     int error = check_writable(gossip);
@@ -129,8 +158,12 @@ int renew_check_node(const struct gossip *gossip)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_OBSERVER;
     if (cuts_key_is_evicted(node, node->identity->key))
         return GOSSIP_OK; /* The key is evicted already, so giving it up can lose no more events. */
-    if (!epoch_may_write(node) || epoch_is_due(node) || node->amnesia.yielded_before ||
-        node->reissue.waiting_count > 0 || node->reissue.search_ms != 0)
+    if (!accepts_loss && renew_may_lose(gossip))
+        return GOSSIP_ERR_SET_BACK;
+    if (!epoch_may_write(node) || node->amnesia.yielded_before ||
+        node->authors.items[node->self]->stored.cut != 0)
+        return GOSSIP_ERR_SET_BACK;
+    if (node->reissue.waiting_count > 0 || node->reissue.search_ms != 0)
         return GOSSIP_ERR_SET_BACK;
     for (size_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
@@ -187,15 +220,15 @@ static int make_successor(struct gossip *gossip, const struct gossip_cluster *cl
 int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster,
                           struct gossip_identity **ret_identity)
 {
-    struct gossip_identity *identity = NULL;
-    int error = renew_check_node(gossip);
+    return renew_identity(gossip, cluster, false, ret_identity);
+}
 
-    /* The node has written without confirmation, and may have been set back. Evicting its old key
-     * now could cut own events that it has yet to fetch, or hide a fork from members that have
-     * pruned. */
-    if (error >= 0 && gossip->node->amnesia.alone_seq != 0 &&
-        gossip->node->peers.current_count > 0 && gossip->node->standing.end == NULL)
-        error = GOSSIP_ERR_SET_BACK;
+int renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster, bool accepts_loss,
+                   struct gossip_identity **ret_identity)
+{
+    struct gossip_identity *identity = NULL;
+    int error = renew_check_node(gossip, accepts_loss);
+
     if (error >= 0)
         error = renewals_check(gossip->node, cluster);
     if (error >= 0)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "gossip/history/deliver.h"
+#include "gossip/members/members.h"
 #include "gossip/state/museum.h"
 #include "gossip/publish/publish.h"
 #include "gossip/state/outbox.h"
@@ -19,8 +20,42 @@ bool epoch_is_due(const struct gossip_node *node)
            node->authors.items[node->self]->stored.cut != 0;
 }
 
+bool epoch_has_all_events(const struct gossip_node *node)
+{
+    return node->amnesia.evidence != 0 ? !node->forgotten.is_open
+                                       : !node->amnesia.reboot.may_lack_events;
+}
+
+static enum gossip_epoch_reason why_due(const struct gossip_node *node)
+{
+    const struct gossip_author_record *own = &node->authors.items[node->self]->stored;
+
+    if (!members_is_self(node, own->key))
+        return GOSSIP_EPOCH_NEW_KEY;
+    if (own->cut != 0)
+        return GOSSIP_EPOCH_FORK;
+    return node->amnesia.evidence != 0 ? GOSSIP_EPOCH_SET_BACK : GOSSIP_EPOCH_REBOOT;
+}
+
+/* The member that has kept a reboot in doubt: one that is not heard, or else one that is slow. */
+static uint32_t find_unanswering(const struct gossip_node *node)
+{
+    uint32_t found = NO_PEER;
+
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
+
+        if (peer->state != GOSSIP_PEER_ALIVE)
+            return peer->number;
+        if (found == NO_PEER || peer->vouch != VOUCH_GIVEN)
+            found = peer->number;
+    }
+    return found;
+}
+
 int epoch_open(struct gossip_node *node)
 {
+    enum gossip_epoch_reason reason = why_due(node);
     uint32_t before = node->self;
     uint8_t epoch[GOSSIP_EPOCH_SIZE];
     int error = publish_seal(node); /* The events of this batch are still the old author's. */
@@ -42,7 +77,9 @@ int epoch_open(struct gossip_node *node)
     error = publish_opening(node, before);
     if (error < 0)
         return error;
-    return node_notice(node, GOSSIP_NOTICE_EPOCH, NO_PEER, (struct gossip_dot){node->self, 1}, 0);
+    return node_notice(node, GOSSIP_NOTICE_EPOCH,
+                       reason == GOSSIP_EPOCH_REBOOT ? find_unanswering(node) : NO_PEER,
+                       (struct gossip_dot){node->self, 1}, reason);
 }
 
 void epoch_mint(struct gossip_node *node, uint8_t ret_epoch[GOSSIP_EPOCH_SIZE])
@@ -67,33 +104,14 @@ int epoch_save_evidence(struct gossip_node *node, unsigned evidence)
     return error;
 }
 
-int epoch_note_running(struct gossip_node *node)
-{
-    return node->amnesia.reboot.was_running ? GOSSIP_OK
-                                            : batch_save_number(&node->batch, "running", 1);
-}
-
-int epoch_note_reboot(struct gossip_node *node)
-{
-    struct reboot *reboot = &node->amnesia.reboot;
-    int error;
-
-    if (!reboot->may_lack_events)
-        return GOSSIP_OK;
-    reboot->may_lack_events = false;
-    error = batch_save_bytes(&node->batch, "machine", reboot->present, GOSSIP_BOOT_ID_SIZE);
-    return error < 0 ? error : epoch_note_running(node);
-}
-
 int epoch_answered(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
     int error = epoch_save_evidence(node, 0);
 
-    if (error >= 0)
-        error = epoch_note_reboot(node);
     if (error < 0)
         return error;
+    amnesia->reboot.may_lack_events = false;
     amnesia->is_minted = true;
     amnesia->began_with_evidence = false;
     amnesia->known_boot += AMNESIA_BOOTS_FORGOTTEN;

@@ -9,6 +9,9 @@
 /* Whether the epoch ends before the next own event. */
 bool epoch_is_due(const struct gossip_node *node);
 
+/* Whether the store is known to have all events of the present epoch that any member has. */
+bool epoch_has_all_events(const struct gossip_node *node);
+
 /* Opens a new epoch and writes its first event. From then on node->self is the new author.
  * NOMEM. */
 int epoch_open(struct gossip_node *node);
@@ -24,12 +27,6 @@ bool epoch_may_write(const struct gossip_node *node);
  * the next start finds none, and the count of boots skips all boots that the node can have
  * forgotten. NOMEM. */
 int epoch_answered(struct gossip_node *node);
-
-/* Saves that a restorable node runs, and may write in its epoch. A clean stop undoes it. NOMEM. */
-int epoch_note_running(struct gossip_node *node);
-
-/* Saves that the epoch is sound in this boot of the machine: see reboot.h. NOMEM. */
-int epoch_note_reboot(struct gossip_node *node);
 
 /* Saves for the next start how the store's file is recognised, and the evidence that it was set
  * back. NOMEM. */

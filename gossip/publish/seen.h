@@ -38,6 +38,14 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
 enum { SEEN_ALL = 1 };
 int seen_judge(struct gossip_node *node, const struct publish_terms *terms);
 
+/* Whether events or a floor have come since held was noted. */
+bool seen_has_news(const struct gossip_node *node, const struct held_when_asked *held);
+
+/* Finds what a put must spare because it has come after terms->held. STALE, INDEXING, DAMAGED, IO,
+ * NOMEM. */
+int seen_late(struct gossip_node *node, const struct publish_terms *terms,
+              struct beside *ret_beside);
+
 /* Finds what a delete must spare so that it replaces only terms->expires. NOT_FOUND (that is no
  * value any more), STALE, INDEXING, DAMAGED, IO, NOMEM. */
 int seen_expire(struct gossip_node *node, const struct publish_terms *terms,

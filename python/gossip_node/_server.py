@@ -39,7 +39,7 @@ def _words_of(options: Mapping[str, object]) -> list[bytes]:
         for value in given if isinstance(given, (list, tuple)) else [given]:
             if isinstance(value, timedelta):
                 value = f"{math.ceil(value / timedelta(milliseconds=1))}ms"
-            if value is False and options.get("config"):  # It wins over the file.
+            if value is False and (options.get("config") or name == "restorable"):  # It wins over the file and the default.
                 words.append(encode_path(option + "=no"))
             elif value is not None and value is not False:
                 words.append(encode_path(f"{option}={'yes' if value is True else value}"))

@@ -8,6 +8,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/format/datagram.h"
 #include "gossip/format/event.h"
+#include "gossip/format/opening.h"
 #include "tests/benchmarks/node.h"
 
 enum { PART_SIZE = 700, BODY_MAX = 2048, PATIENCE_SECONDS = 60, STEP_OPEN = 1, STEP_ANSWER = 2 };
@@ -97,14 +98,17 @@ static void take_welcome(struct players *players, struct player *player,
                          const struct gossip_datagram *datagram)
 {
     static const uint8_t root[16];
+    uint8_t exchange[GOSSIP_NONCE_SIZE];
     struct greeting welcome;
 
+    draw(exchange, sizeof(exchange));
+    opening_write(&(struct opening){.stage = FILL_DONE}, exchange);
     if (greeting_open(gossip_crypto_sodium(), player->identity->gate, DATAGRAM_WELCOME,
                       datagram->data, datagram->size, &players->arena,
                       &welcome) != GOSSIP_DATAGRAM_ACCEPTED)
         require(GOSSIP_ERR_INVALID, "a welcome");
     send_digest(players, player,
-                &(struct wire_digest){.exchange = welcome.message.echo,
+                &(struct wire_digest){.exchange = exchange,
                                       .step = STEP_OPEN,
                                       .root = root,
                                       .records_root = root,

@@ -75,18 +75,19 @@ foreach name, words : {'restored_after_leaving': ['--restorable', '131002000225'
                        'newer_write_is_evicted': ['--small-disks', '--swarm', '271769375012'],
                        'first_root_is_restored': ['--layouts', '119763669785'],
                        'stranger_has_a_later_branch': ['--restorable', '--swarm', '593977253198']}
-  test(name, simulate, suite: 'campaign', timeout: 300, args: words)
+  test(name, simulate, suite: 'campaign', timeout: 300,
+    args: '--restorable' in words ? words : ['--never-restored', words])
 endforeach
 
 # These have found faults of the product.
 foreach name, words : {'log_after_an_overdraft': ['--small-disks', '258136435005'],
                        'reports_after_their_loss': ['--swarm', '--joint', '--nodes', '3', '--until',
                          '1000000', '--calm', '--alone', '--keep', '119,154-155', '695137290969']}
-  test(name, simulate, suite: 'campaign', timeout: 300, args: words)
+  test(name, simulate, suite: 'campaign', timeout: 300, args: ['--never-restored', words])
 endforeach
 
 # Campaigns reach the deepest calls of a node, such as those for forks, evictions and floors.
 if not is_sanitized
   test('small_stack', find_program('sh'), suite: 'campaign', timeout: 300, args: ['-c',
-    'exec env -i sh -c \'ulimit -s 128 && "$0" --retention 1 25 && "$0" --joint 1 8\' "$0"', simulate])
+    'exec env -i sh -c \'ulimit -s 128 && "$0" --never-restored --retention 1 25 && "$0" --joint 1 8\' "$0"', simulate])
 endif

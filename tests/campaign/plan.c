@@ -849,6 +849,21 @@ void plan_sort(struct plan *plan)
     }
 }
 
+/* Most nodes have the default. Only those that opt out can fork, so some runs have only such. */
+static uint64_t draw_never_restored(uint64_t seed)
+{
+    struct splitmix lots = {seed ^ UINT64_C(0x7477696e)};
+
+    switch (splitmix_below(&lots, 5)) {
+    case 0:
+        return UINT64_MAX;
+    case 1:
+        return splitmix_next(&lots);
+    default:
+        return 0;
+    }
+}
+
 void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *faults)
 {
     struct drawing drawing = {.plan = plan, .lots = {seed}};
@@ -862,6 +877,7 @@ void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *fault
     *plan = (struct plan){.quiet_ms = QUIET_MS};
     draw_world(&drawing, seed);
     draw_kind_of_world(&drawing, seed);
+    plan->options.never_restored = draw_never_restored(seed);
     plan->options.pack_least = plan->options.nodes > 3 && seed % 2 == 0 ? 2 : 1;
     draw_weights(&drawing, faults);
     events = 10 + skewed(&drawing, DELIVERIES_MAX / plan->options.nodes);

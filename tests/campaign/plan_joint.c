@@ -93,9 +93,9 @@ static void draw_rate(struct drawing *drawing)
     plan->options.rate_max *= most(1, plan->options.nodes * plan->options.nodes / 256);
 }
 
-static void draw_restorable(struct drawing *drawing)
+static void draw_never_restored(struct drawing *drawing)
 {
-    drawing->plan->options.restorable = true;
+    drawing->plan->options.never_restored = UINT64_MAX;
 }
 
 static void draw_service(struct drawing *drawing)
@@ -268,7 +268,7 @@ static const struct {
     {draw_ttl, 2, 1},
     {draw_received_by, 2, 1},
     {draw_rate, 3, 1},
-    {draw_restorable, 3, 1},
+    {draw_never_restored, 8, 1},
     {draw_service, 2, 2},
     {draw_program, 1, 2},
     {draw_guest, 2, GUESTS_MAX},
@@ -383,7 +383,7 @@ uint64_t plan_probe_ms(const struct plan *plan)
     return plan->is_joint && plan->options.seed % 5 == 0 ? 5000 : 20000;
 }
 
-void plan_settings(const struct plan *plan, struct text *ret_lines)
+void plan_settings(const struct plan *plan, unsigned node, struct text *ret_lines)
 {
     static const char *const choices[] = {[GOSSIP_CHOOSE_RANDOM] = "random",
                                           [GOSSIP_CHOOSE_ROUND_ROBIN] = "round-robin",
@@ -403,6 +403,6 @@ void plan_settings(const struct plan *plan, struct text *ret_lines)
         text_print(ret_lines, "rate-max = %" PRIu64 "B/s\n", options->rate_max);
     if (plan_probe_ms(plan) < 20000)
         text_print(ret_lines, "probe-period = %" PRIu64 "ms\n", plan_probe_ms(plan));
-    if (options->restorable)
-        text_add(ret_lines, "restorable = true\n");
+    if (options->never_restored >> node % 64 & 1)
+        text_add(ret_lines, "restorable = no\n");
 }

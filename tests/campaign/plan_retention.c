@@ -235,15 +235,10 @@ void plan_restorable(struct plan *plan, uint64_t seed)
 {
     struct splitmix lots = {seed ^ UINT64_C(0x72657374)};
 
-    plan->options.restorable = true;
+    plan->options.never_restored = 0;
+    plan->allows_no_excuse = true;
     plan->options.store = WORLD_SQLITE;
     plan_remove(plan);
-    /* Only a machine that is restored as a whole boots. */
-    for (size_t i = 0; i < plan->action_count; i++) {
-        if (plan->actions[i].kind == ACTION_COPY_OVER ||
-            plan->actions[i].kind == ACTION_RESTORE_DATABASE)
-            plan->actions[i].kind = ACTION_RESTORE;
-    }
     if (one_in(&lots, 2))
         draw_late_fork(plan, &lots);
     if (one_in(&lots, 2))

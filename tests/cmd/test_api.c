@@ -450,7 +450,7 @@ static void test_stop(void **state)
     (void)state;
     assert_false(api_stop_asked(node->api));
     assert_answer(request(node, "POST", "/v1/stop", none, JSON), 200, EXIT_OK,
-                  "{\"stopping\":true}\n");
+                  "{\"stopping\":true,\"only_copies\":0}\n");
     assert_true(api_stop_asked(node->api));
     api_refuse_publications(node->api);
     assert_error(post_event(node, "x", 1), 503, EXIT_NO_NODE, "the event was not written");

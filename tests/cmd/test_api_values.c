@@ -42,7 +42,7 @@ static void start_again(struct world *world, struct gossip_store *store,
 
     api_destroy(node->api);
     gossip_destroy(node->gossip);
-    assert_int_equal(lifecycle_create(&options, INDEX_EVERY, 0, &node->gossip), GOSSIP_OK);
+    assert_int_equal(lifecycle_create(&options, NULL, INDEX_EVERY, 0, &node->gossip), GOSSIP_OK);
     assert_int_equal(api_create(&(struct api_options){.gossip = node->gossip,
                                                       .identity = node->identity,
                                                       .transport = transport},

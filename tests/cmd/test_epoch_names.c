@@ -121,7 +121,7 @@ static void disturb(struct splitmix *lots, struct world *world)
         break;
     case 1: /* Nothing does: it may fork, and then does so too. */
         world_kill(world, node, VIRTUAL_DAMAGE_NONE);
-        world_restore(world, node);
+        story_restore_unnoticed(world, node);
         world_start(world, node);
         break;
     case 2:

@@ -233,8 +233,10 @@ static uint64_t publish(struct gossip *node, unsigned count, size_t size)
     return written;
 }
 
-/* Opens the files of the stopped node, and checks them. Returns how many events it has written, all
- * in its first epoch. */
+static unsigned lack_at; /* The call that finds no descriptor; 0: none. */
+
+/* Opens the files of the stopped node, and checks them. Returns how many events it was asked to
+ * write. They are all in its first epoch, unless it had no descriptor for its twin. */
 static uint64_t count_stored(void)
 {
     struct gossip_directory *directory;
@@ -247,8 +249,8 @@ static uint64_t count_stored(void)
     assert_int_equal(gossip_verify(node, NULL, NULL, NULL), GOSSIP_OK);
     gossip_start_state(node, &start);
     assert_int_equal(start.evidence, 0);
-    assert_int_equal(gossip_author_count(node), 1);
-    count = gossip_vclock_get(gossip_clock(node), gossip_self(node));
+    assert_in_range(gossip_author_count(node), 1, lack_at == 0 ? 1 : 2);
+    count = gossip_last_delivery(node) - (gossip_author_count(node) - 1);
     gossip_directory_close(directory);
     return count;
 }
@@ -493,8 +495,6 @@ static void test_old_sqlite_is_named(void **state)
         skipped_ms += MINUTE_MS;                                                                   \
     }
 
-static unsigned lack_at;
-
 static bool publishes(struct gossip *node, unsigned count, size_t size, uint64_t *written)
 {
     uint64_t some = publish(node, count, size);
@@ -586,6 +586,7 @@ static void test_each_descriptor_may_lack(void **state)
         }
         assert_true(all > 5);
     }
+    lack_at = 0;
 }
 
 /* ---- Every way of writing, and every way of ending. ---- */

@@ -235,7 +235,12 @@ static void test_notices(void **state)
         {GOSSIP_NOTICE_EVIDENCE, GOSSIP_EVIDENCE_MOVED,
          "level=warn event=store-set-back dot=n2#ab12:3 evidence=moved next=\"if this is a copy of "
          "a node that runs elsewhere, stop it and run gossip recover --new-key\""},
-        {GOSSIP_NOTICE_EPOCH, 0, "level=info event=new-epoch dot=n2#ab12:3"},
+        {GOSSIP_NOTICE_EPOCH, GOSSIP_EPOCH_REBOOT,
+         "level=info event=new-epoch node=n2 dot=n2#ab12:3 reason=\"a reboot or a new container "
+         "may have been a restore, and this member has not ruled that out\""},
+        {GOSSIP_NOTICE_EPOCH, GOSSIP_EPOCH_SET_BACK,
+         "level=info event=new-epoch node=n2 dot=n2#ab12:3 reason=\"the store was restored or "
+         "copied\""},
         {GOSSIP_NOTICE_REISSUED, 1,
          "level=info event=reissued dot=n2#ab12:3 next=\"it has lost its key: put or delete the "
          "value again\""},

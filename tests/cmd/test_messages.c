@@ -203,7 +203,7 @@ static void test_notices(void **state)
         assert_false(taken[message]);
         taken[message] = true;
     }
-    assert_int_equal(kind, GOSSIP_NOTICE_DIRECTORY_GONE + 1);
+    assert_int_equal(kind, GOSSIP_NOTICE_NO_TWIN + 1);
 }
 
 /* No row is forgotten, no name is taken twice, and what must not be lost has no bound. */

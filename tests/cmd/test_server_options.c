@@ -15,6 +15,7 @@
 #include <sys/un.h>
 
 #include "cmd/server/server.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
@@ -55,18 +56,16 @@ static void test_unsafe_options_are_refused(void **state)
 static void test_options_reach_the_node(void **state)
 {
     const struct gossip_options *options;
-    uint8_t boot[GOSSIP_BOOT_ID_SIZE];
 
     (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     options = &server->gossip->options;
-    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS);
+    assert_true(host_is_restorable(server->gossip));
     assert_true(options->retention == NULL && options->saver != NULL);
-    assert_int_equal(start("--restorable --keep 1h --store-max 8MB --absent-after 1h"), GOSSIP_OK);
+    assert_int_equal(start("--restorable=no --keep 1h --store-max 8MB --absent-after 1h"),
+                     GOSSIP_OK);
     options = &server->gossip->options;
-    gossip_system_boot(boot);
-    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE);
-    assert_memory_equal(options->machine_boot, boot, sizeof(boot));
+    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS | GOSSIP_NEVER_RESTORED);
     assert_true(options->retention != NULL && options->store_max >= 8000000);
     assert_int_equal(options->absent_ms, 60 * MINUTE_MS);
 }

@@ -16,7 +16,7 @@
 static inline void begin_doubt(void)
 {
     n1->amnesia.reboot =
-        (struct reboot){.may_lack_events = true, .present = {1}, .pause_ms = n1->options.period_ms};
+        (struct reboot){.may_lack_events = true, .pause_ms = n1->options.period_ms};
 }
 
 static inline size_t count_values(struct gossip_node *node, const char *key)

@@ -642,6 +642,7 @@ static void test_import_buries_no_own_event(void **state)
     assert_int_equal(prune(ONE, 0), GOSSIP_KEPT_NOTHING);
     start(NEW);
     nodes[NEW]->node->amnesia.evidence = 0;
+    nodes[NEW]->node->amnesia.reboot.may_lack_events = false;
     nodes[NEW]->node->hlc = nodes[ONE]->node->hlc;
     put(NEW, "z", "4");
     export_of(ONE, GOSSIP_ALL_AUTHORS);

@@ -70,7 +70,6 @@ GUARD(all_members_must_vouch)
         OK(reboot_time(n1));
         assert_int_equal(n1->amnesia.reboot.may_lack_events, why >= SURE_CASES);
         assert_int_equal(epoch_is_due(n1), why >= SURE_CASES);
-        assert_int_equal(is_saving(n1, "machine"), why < SURE_CASES);
     }
 }
 
@@ -226,55 +225,53 @@ GUARD(later_boot_in_a_vouching_answer_is_evidence)
     }
 }
 
-GUARD(start_doubts_another_boot_of_the_machine)
+struct fixed_twin {
+    struct twin base;
+    bool is_there;
+    struct twin_range range;
+};
+
+static bool read_fixed_twin(struct twin *base, const struct gossip_author_record *author,
+                            struct twin_range *ret_range)
 {
-    enum {
-        REBOOTED,
-        MANY_EPOCHS,
-        DOUBTED,
-        SAME_BOOT = DOUBTED,
-        NOT_RESTORABLE,
-        OFFLINE,
-        NEW_STORE,
-        CASES
-    };
-
-    for (int why = 0; is_case(why, CASES); why++) {
-        struct gossip_node_config config = {
-            .options = {.flags = why == NOT_RESTORABLE ? 0 : GOSSIP_RESTORABLE,
-                        .machine_boot = {1}},
-            .is_offline = why == OFFLINE};
-        size_t epochs = why == MANY_EPOCHS ? 48 : 1;
-
-        halt(2);
-        n1->amnesia.reboot.noted[0] = why == SAME_BOOT;
-        for (size_t i = 1; i < epochs; i++) {
-            const uint8_t epoch[GOSSIP_EPOCH_SIZE] = {(uint8_t)i};
-            uint32_t number;
-
-            OK(cuts_add_author(n1, n1->identity->key, epoch, &number));
-        }
-        OK(reboot_start(n1, &config, why == NEW_STORE));
-        assert_int_equal(epoch_is_due(n1), why < DOUBTED);
-        assert_int_equal(is_saving(n1, "machine"), why == NEW_STORE);
-    }
+    (void)author;
+    *ret_range = ((struct fixed_twin *)base)->range;
+    return ((struct fixed_twin *)base)->is_there;
 }
 
-GUARD(only_a_whole_id_of_the_machine_is_loaded)
+/* The store has one own event. */
+GUARD(start_doubts_a_store_that_no_twin_fits)
 {
-    static const uint8_t id[GOSSIP_BOOT_ID_SIZE] = {1};
-    static const struct gossip_meta_record wrong[] = {
-        {.name = "machine", .bytes = id, .size = sizeof(id) - 1},
-        {.name = "machine", .number = 1},
-        {.name = "other", .bytes = id, .size = sizeof(id)},
+    static const struct twin_ops ops = {.read = read_fixed_twin};
+    static const struct {
+        bool is_there;
+        struct twin_range range;
+        uint64_t flags;
+        bool is_new;
+        bool doubts;
+        unsigned evidence;
+    } cases[] = {
+        {true, {1, 1}},
+        {true, {0, 1}}, /* It was killed after a save, */
+        {true, {1, 2}}, /* or before one. */
+        {false, .doubts = true},
+        {true, {0, 0}, .doubts = true},
+        {true, {2, 2}, .doubts = true, .evidence = GOSSIP_EVIDENCE_SIDE},
+        {true, {1, 1}, GOSSIP_RESTORABLE_START, .doubts = true},
+        {true, {2, 2}, GOSSIP_NEVER_RESTORED},
+        {false, .flags = GOSSIP_NEVER_RESTORED},
+        {false, .is_new = true},
     };
 
-    for (int i = 0; is_case(i, 3); i++) {
-        halt(1);
-        OK(n1->options.store->ops->save(
-            n1->options.store,
-            &(struct gossip_record){.kind = GOSSIP_RECORD_META, .as.meta = wrong[i]}, 1));
-        assert_int_equal(reload(n1)->amnesia.reboot.noted[0], 0);
+    for (int i = 0; is_case(i, sizeof(cases) / sizeof(*cases)); i++) {
+        struct fixed_twin twin = {{&ops}, cases[i].is_there, cases[i].range};
+
+        halt(2);
+        n1->options.flags = cases[i].flags;
+        assert_int_equal(
+            reboot_start(n1, &(struct gossip_node_config){.twin = &twin.base}, cases[i].is_new),
+            cases[i].evidence);
+        assert_int_equal(epoch_is_due(n1), cases[i].doubts);
     }
 }
 
@@ -288,8 +285,6 @@ GUARD(one_new_epoch_ends_the_doubt)
     OK(try_publish(n1, NULL, 1));
     assert_int_not_equal(n1->self, before);
     assert_false(epoch_is_due(n1));
-    commit(n1);
-    assert_int_equal(reload(n1)->amnesia.reboot.noted[0], 1);
 }
 
 GUARD(wait_at_the_start)
@@ -360,8 +355,7 @@ int main(void)
         GUARD_TEST(author_learns_of_its_events_that_are_held_back),
         GUARD_TEST(node_without_events_asks_for_its_first),
         GUARD_TEST(later_boot_in_a_vouching_answer_is_evidence),
-        GUARD_TEST(start_doubts_another_boot_of_the_machine),
-        GUARD_TEST(only_a_whole_id_of_the_machine_is_loaded),
+        GUARD_TEST(start_doubts_a_store_that_no_twin_fits),
         GUARD_TEST(one_new_epoch_ends_the_doubt),
         GUARD_TEST(wait_at_the_start),
         GUARD_TEST(node_that_waited_in_vain_asks_once_it_can_save),

@@ -45,7 +45,7 @@ static void create(size_t every, struct gossip_table *table)
                                            .identity = identity,
                                            .table = table};
 
-    assert_int_equal(lifecycle_create(&options, every, 0, &gossip), GOSSIP_OK);
+    assert_int_equal(lifecycle_create(&options, NULL, every, 0, &gossip), GOSSIP_OK);
 }
 
 static void start(enum gossip_sqlite_mode mode, size_t every)

@@ -487,7 +487,7 @@ static void test_operators(void **state)
 
     assert_int_equal(world_back_up_store(world, guest), GOSSIP_OK);
     assert_int_equal(world_restore_store(world, guest), GOSSIP_ERR_LOCKED);
-    world_reboot(world, guest);
+    world_stop(world, guest);
     assert_int_equal(world_renew_node(world, guest), GOSSIP_OK);
     assert_int_equal(world_restore_store(world, guest), GOSSIP_OK);
     world_start(world, guest);

@@ -819,7 +819,7 @@ class CommandTest(CommandFixture):
             self.start(directory)
             form = ["--json"] if boot == 0 else []
             self.check(gossip("stop", "--dir", directory, *form), OK,
-                       out=b'{"stopping":true}\n' if form else b"stopping\n")
+                       out=b'{"stopping":true,"only_copies":0}\n' if form else b"stopping\n")
         self.check(gossip("verify", "--dir", directory), OK)
 
     def test_stop_with_a_slow_reader(self):

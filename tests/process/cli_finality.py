@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What members have stays: remove, evict, admit, take-floor, exports before floors, and --restorable.
+"""What members have stays: remove, evict, admit, take-floor, and exports before floors.
 
 usage: cli_finality.py GOSSIP TREE [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
@@ -91,10 +91,12 @@ class FinalityTest(RetentionFixture):
     def test_evict_warns(self):
         a = self.lagging()
         self.assertEqual(self.evict_on_terminal(b"\n"), NO)
+        unasked = self.call("a", "evict", "c")
+        self.assertEqual((unasked.code, unasked.err.splitlines()[-1][-9:]), (NO, "add --yes"))
         self.assertEqual(self.states("a")["c"], "active")
         self.assertEqual(self.evict_on_terminal(b"y\n"), OK)
         self.assertEqual(self.evict_on_terminal(b"", "--yes"), OK)
-        result = self.call("a", "evict", "c")
+        result = self.call("a", "evict", "c", "--yes")
         self.assert_warned(result, "no answer from b, which may have more of c")
         self.assertRegex(result.err, "takes back all that c has written after c:1.*`gossip remove`")
         b = self.up("b", join=a)
@@ -103,7 +105,7 @@ class FinalityTest(RetentionFixture):
 
     def test_import_names_what_an_eviction_takes_back(self):
         self.lagging()
-        self.do("a", "evict", "c")
+        self.do("a", "evict", "c", "--yes")
         self.do("a", "export", self.path("archive"))
         result = self.call("b", "import", self.path("archive"))
         self.assertRegex(result.err, "(?s)takes back a write of door.*takes back a write of order")
@@ -118,7 +120,7 @@ class FinalityTest(RetentionFixture):
             self.follow("b", name)
         b.end()
         for name in "cde":
-            self.do("a", "evict", "--after", "none", name)
+            self.do("a", "evict", "--after", "none", name, "--yes")
         self.do("a", "export", self.path("archive"))
         said = self.call("b", "import", self.path("archive")).err
         counted = sum(map(int, re.findall(r"takes back (\d+) more", said)))
@@ -273,19 +275,6 @@ class FinalityTest(RetentionFixture):
         for connection in connections:
             answer = connection.getresponse()
             self.assertEqual((answer.status, json.load(answer)["received_by"]), (504, 0))
-
-    def test_restorable(self):
-        """A store without a note of this boot of the machine is as after a reboot."""
-        a, b = self.pair()
-        a.end()
-        b.end()
-        a = self.up("a", "--restorable")
-        self.assertTrue(self.one("a", "status")["restorable"])
-        author = self.one("a", "publish", "x")["dot"].split(":")[0]
-        self.assertIn("a#", author)
-        a.end()
-        self.up("a", "--restorable")
-        self.assertEqual(self.one("a", "publish", "x")["dot"], author + ":3")
 
 
 if __name__ == "__main__":

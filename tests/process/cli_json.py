@@ -64,7 +64,7 @@ RUNNING = [
     ("wait", "revocations", ["confirmed_by"]),
     ("dismiss", "", ["dismissed everywhere"]),
     ("evict", "n2", ["evicted key from admitted unheard repeated lacking"]),
-    ("stop", "", ["stopping"]),
+    ("stop", "", ["stopping only_copies"]),
 ]
 STOPPED = [
     ("log", "--limit 1", [EVENT]),

@@ -54,7 +54,7 @@ class Fixture(MembersFixture):
         self.down("c")
         self.down("b")
         self.up("a")
-        self.do("a", "evict", "c", "--force")
+        self.do("a", "evict", "c", "--force", "--yes")
         self.down("a")
 
 

@@ -31,7 +31,7 @@ class RevocationsTest(MembersFixture):
         self.do("a", "wait", "in-step")
         self.down("lost")
         self.down("off")
-        result = self.call("a", "evict", "lost", "--json")
+        result = self.call("a", "evict", "lost", "--json", "--yes")
         self.assertEqual(json.loads(result.out)["lacking"], ["off"], result)
         self.assertIn("off has not confirmed", result.err)
 
@@ -119,7 +119,7 @@ class RevocationsTest(MembersFixture):
         for i in range(70):
             self.check(self.join("g%d" % i, line), OK)
         wait_until(lambda: len(self.lines("judge", "members")) == 73, "all guests are known")
-        self.assertEqual(len(self.lines("judge", "evict", "door")[0]["admitted"]), 70)
+        self.assertEqual(len(self.lines("judge", "evict", "door", "--yes")[0]["admitted"]), 70)
         wait_until(lambda: self.state("a", "door") == ["evicted"], "a has the eviction")
         self.assertEqual([one["state"] for one in self.lines("a", "members")].count("active"), 72)
 

@@ -38,7 +38,7 @@ class RightsTest(MembersFixture):
         self.assertEqual(self.member("a", "g1")["issuer"], self.member("a", "door")["key"])
         self.assertIn("`gossip remove door`", self.call("door", "leave").err)
         self.do("a", "remove", "door", "g1")
-        self.do("a", "evict", "g1")
+        self.do("a", "evict", "g1", "--yes")
         self.assertRegex(self.do("a", "members"), r"door +\w+ +removed +all +admit,remove +2h +\(cluster\)")
         self.assertRegex(self.do("a", "members"), r"g1 +\w+ +evicted +all +none +2h +door")
         self.assertRegex(self.do("a", "peers"), r"door .* removed ")
@@ -61,11 +61,11 @@ class RightsTest(MembersFixture):
         self.assertEqual(self.member("a", "laptop")["state"], "active")
         self.assertRegex(self.do("a", "evict", "laptop"),
                          r'(?s)laptop:4  put new "\\x1b".*laptop:3  put pay "off".*--after EVENT laptop')
-        self.assertRegex(self.call("a", "evict", "laptop", "--after", "laptop:1").err,
+        self.assertRegex(self.call("a", "evict", "laptop", "--after", "laptop:1", "--yes").err,
                          r'takes back 3 .*\n.*pay will have "on"\n.*new will have no value\n$')
         self.assertEqual([self.do("a", "get", key) for key in ("pay", "note")], ["on", "good"])
         self.assertTrue(self.lines("a", "evict", "laptop", "--after", "laptop:1")[0]["repeated"])
-        self.do("a", "evict", "laptop", "--after", "none")
+        self.do("a", "evict", "laptop", "--after", "none", "--yes")
         self.assertEqual(self.do("a", "keys"), "pay")
 
     def test_limits(self):

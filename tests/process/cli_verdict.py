@@ -106,7 +106,7 @@ class Verdict(MembersFixture):
         text = self.call("a", "evict", "b").out.decode()
         self.assertIn(b"b:1", gossip(*self.advised(text, "log"), cwd="/").out)
         command = ["none" if word == "EVENT" else word for word in self.advised(text, "evict")]
-        self.assertEqual(gossip(*command, cwd="/").code, OK)
+        self.assertEqual(gossip(*command, "--yes", cwd="/").code, OK)
         self.assertEqual(self.call("a", "get", "k").code, NO)
 
     def test_leave_and_renew_name_the_directory(self) -> None:

@@ -126,10 +126,11 @@ class SweepTest(labs.LabTest):
             row, = self.rows()
             self.assertRegex(out, f"{column}\n.*\n +{row[column]} ")
         self.assertEqual(list(row)[11:], ["datagrams_per_event", "rounds", "first_detection_ms", "detection_ms",
-                                          "false_alarms", "by_push", "by_exchange", "reused_names"])
+                                          "false_alarms", "by_push", "by_exchange", "reused_names",
+                                          "coverage_percent", "datagrams_since_first_event"])
         self.assertEqual(float(row["rounds"]), int(row["convergence_ms"]) / 1000)
         self.assertLessEqual(int(row["first_detection_ms"]), int(row["detection_ms"]))
-        self.assertEqual(list(row.values())[-4:], ["0", "0", "2", "0"])
+        self.assertEqual(list(row.values())[-6:-2], ["0", "0", "2", "0"])
 
     def test_ready_figures_can_be_drawn(self):
         names = [name[:-4] for name in os.listdir(labs.EXAMPLES)
@@ -229,7 +230,7 @@ class SweepTest(labs.LabTest):
     def test_shrunk_has_no_new_fault(self):
         """Each fault below is over, and would fail the check as well if its end were removed."""
         for fault, end in (("partition n1 | n2", "heal"), ("link loss 100%", "link loss 0%"), ("kill n2", "start n2"),
-                           ("disk n2 full", "disk n2 ok")):
+                           ("disk n2 full\npublish n1 40 of 60000", "disk n2 ok")):
             cause = "link loss 100%" if end == "heal" else "cut n1 -> n2"
             self.assertIn(cause, self.shrunk(
                 f"nodes 2\nat 2s {fault}\npublish n1\nat 3s {cause}\n{end}\nat 9s expect no-loss n1 n2\n"), fault)

@@ -251,7 +251,7 @@ class VerdictTest(labs.LabTest):
                 "publish n1 \"a\" ttl 1s": "received-by N", "name n1 n2": "-> and the nodes",
                 "nat n1 always": "how long a mapping", "expect store n1 5": "<= or >="}.items():
             self.assertIn(error, self.refusal(f"nodes 3 down n3\n{line}\n"))
-        for line in "reboot n1", "nat n1", "move n1", "name n1 -> n1":
+        for line in "nat n1", "move n1", "name n1 -> n1":
             self.assertIn("--on sim or netns", self.refusal(f"nodes 1\n{line}\n", "--on", "local"))
 
     def test_new_words_are_names(self):

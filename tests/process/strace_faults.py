@@ -206,7 +206,8 @@ def check(life):
     expect((peer_clock(life.directory) or 0) >= life.peer_events, "its clock went back")
     following = node.publish(b"next")
     # A node that has taken in much and written little may say so in an event of its own first.
-    expect(following in (last + 1, last + 2), "does not go on at", last + 1, "but at", following)
+    lacks_twin = any("(INJECTED)" in line and "</dev/shm/gossip-%d-" % os.geteuid() in line for line in life.trace)
+    expect(following in (last + 1, last + 2) or (lacks_twin and following == 2), "does not go on at", last + 1, "but at", following, node.lines)
     expect(node.end(signal.SIGKILL) == -signal.SIGKILL, "does not die")
     verified = gossip("verify", "--dir", life.directory)
     expect(verified.returncode == 0, "does not verify:", verified.stdout, verified.stderr)
@@ -312,7 +313,8 @@ class Faults:
     def directory(self, name, fresh=True):
         path = os.path.join(self.root, re.sub(r"\W+", "-", name))
         if fresh:
-            shutil.copytree(self.fresh, path)
+            made = gossip("init", "--dir", path, "--name", "n1", "--cluster", os.path.join(self.fresh, "cluster.key"))
+            expect(made.returncode == 0, "init:", made.stderr)  # Copies of one node would share a twin.
         return path
 
     def live(self, name, inject=(), patient=False):

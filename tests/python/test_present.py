@@ -116,3 +116,9 @@ def test_the_fields_of_answers(tmp_path):
         assert connect(tmp_path / "n1").ask("GET /v1/keys") == [{"key": "k", "count": 1}]
         with pytest.raises(gossip_node.Invalid, match=r"through connect\(\)"):
             node.ask("GET /v1/keys")
+
+
+@pytest.mark.parametrize("options, expected", [({}, True), ({"restorable": False}, False)])
+def test_a_node_expects_restores_unless_it_opts_out(tmp_path, options, expected):
+    with Node(tmp_path / "n1", name="n1", founds=True, **options, **QUICK) as node:
+        assert node.status()["restorable"] is expected

@@ -92,6 +92,7 @@ def test_a_reader_is_told_of_a_put_that_a_fork_took_from_it(accept_loss):
     with Sim(1) as sim:
         sim.program(main)
         sim.do("""nodes shop office audit
+            config shop restorable = no
             at 5s put shop "open" "yes"
             at 10s stop shop audit
             backup shop

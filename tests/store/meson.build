@@ -27,5 +27,6 @@ programs = {
   'store_wrapped': {'with': fast_lab, 'sources': files('store_contract.c', '../../examples/store_custom.c'),
     'c_args': '-DCUSTOM_STORE_ALONE', 'suites': ['long'], 'quick': false},
   'store_wrappers': {'joined': 'library'},
+  'twin_file': {},
   'virtual_disk': {'with': fast_lab},
 }

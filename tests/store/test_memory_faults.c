@@ -132,8 +132,11 @@ static const struct gossip_time_ops time_ops = {tell_time, tell_time, draw_bytes
 
 static int start(struct world *world, struct gossip_store *store, struct gossip **ret_gossip)
 {
-    struct gossip_options options = {
-        .size = sizeof(options), .store = store, .time = &world->time, .identity = world->identity};
+    struct gossip_options options = {.size = sizeof(options),
+                                     .store = store,
+                                     .time = &world->time,
+                                     .identity = world->identity,
+                                     .flags = GOSSIP_NEVER_RESTORED};
 
     return gossip_create(&options, ret_gossip);
 }

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 
 #include "gossip/directory.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
@@ -257,11 +258,10 @@ static void test_root_follows_only_harmless_links(void **state)
     }
 }
 
-static void test_directory_brings_saver_and_boot(void **state)
+static void test_directory_brings_saver_and_twin(void **state)
 {
     const struct gossip_options *options;
     struct gossip_directory *directory;
-    uint8_t boot[GOSSIP_BOOT_ID_SIZE];
 
     (void)state;
     make_keys();
@@ -272,11 +272,8 @@ static void test_directory_brings_saver_and_boot(void **state)
     store = NULL;
     assert_int_equal(gossip_directory_open(".", NULL, NULL, 0, &directory), GOSSIP_OK);
     options = &gossip_directory_node(directory)->options;
-    gossip_system_boot(boot);
     assert_non_null(options->saver);
-    assert_memory_equal(options->machine_boot, boot, sizeof(boot));
-    if (access("/proc/sys/kernel/random/boot_id", R_OK) == 0)
-        assert_memory_not_equal(boot, (uint8_t[GOSSIP_BOOT_ID_SIZE]){0}, sizeof(boot));
+    assert_true(host_is_restorable(gossip_directory_node(directory)));
     gossip_directory_close(directory);
 }
 
@@ -289,7 +286,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_export_that_is_not_durable_is_an_error, enter, leave),
         cmocka_unit_test_setup_teardown(test_key_that_others_can_use_is_refused, enter, leave),
         cmocka_unit_test_setup_teardown(test_root_follows_only_harmless_links, enter, leave),
-        cmocka_unit_test_setup_teardown(test_directory_brings_saver_and_boot, enter, leave),
+        cmocka_unit_test_setup_teardown(test_directory_brings_saver_and_twin, enter, leave),
     };
 
     virtual_disk_install(1);

@@ -94,6 +94,8 @@ static void restart_often(enum world_store store, uint64_t restarts, uint64_t lo
                                     .period_ms = SECOND_MS,
                                     .payload_max = GOSSIP_PAYLOAD_DEFAULT,
                                     .fanout = 1,
+                                    /* Only a disk loses power, and that is a reboot. */
+                                    .never_restored = store == WORLD_SQLITE,
                                     .unchecked = true}; /* It would keep every start. */
     struct world *world = world_create(&options);
     uint64_t events = 1;

@@ -611,7 +611,7 @@ STORY(restored_shop_gets_its_events_from_a_busy_office, .stores = ON_SQLITE, .se
     seq = story_tells(world, 0, "lost");
     story_await(world, SITE, 0, seq);
     world_stop(world, 0);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     site_write_offline(world, 4, 500000);
     assert_true(world_run_until(world, is_turning_away, 2 * STORY_MINUTE_MS));
     world_run(world, 10 * STORY_SECOND_MS);

@@ -212,7 +212,7 @@ STORY(members_in_shifts_count_for_each_other_through_the_hub, .stores = ON_SQLIT
     assert_true(world_run_until(world, all_have_pruned, 3 * (uint64_t)STORY_MINUTE_MS));
     assert_int_equal(gossip_received_by(world_gossip(world, WRITER), dot), 2);
     assert_int_equal(gossip_received_directly_by(world_gossip(world, WRITER), dot), 1);
-    assert_true(world_restore(world, OTHER));
+    assert_true(story_restore_unnoticed(world, OTHER));
     world_start(world, OTHER);
     assert_true(world_run_until(world, story_in_step, 10 * (uint64_t)STORY_MINUTE_MS));
     story_end(story);

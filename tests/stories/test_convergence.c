@@ -95,14 +95,14 @@ STORY(bad_weather_then_agreement, .seeds = SEEDS)
 {
     uint64_t seed = story->seed;
     struct weather weather = {.lots = {seed}, .nodes = (unsigned)(2 + seed % 6)};
-    struct world_options none = {0};
+    struct world_options one_epoch = {.never_restored = UINT64_MAX};
     struct virtual_link link = {
         .latency_ms = (uint32_t)(seed % 7),
         .jitter_ms = (uint32_t)(seed * 37 % 300),
         .loss_ppm = (uint32_t)(seed * 13 % 40 * 10000),
         .duplicate_ppm = (uint32_t)(seed * 7 % 50 * 10000),
     };
-    struct world *world = story_begin_with(story, weather.nodes, &none);
+    struct world *world = story_begin_with(story, weather.nodes, &one_epoch);
 
     weather.world = world;
     virtual_network_set_default(world_network(world), &link);

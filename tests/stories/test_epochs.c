@@ -12,7 +12,10 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "cmd/answers/causes.h"
 #include "cmd/answers/verdict.h"
+#include "gossip/library/handle.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/members/short_token.h"
 #include "gossip/membership.h"
@@ -42,7 +45,7 @@ static size_t epochs_after_a_write(struct world *world)
 
 STORY(silent_member_costs_an_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
-    struct world *world = story_begin_with(story, 3, &(struct world_options){.restorable = true});
+    struct world *world = story_begin_with(story, 3, &(struct world_options){0});
 
     story_meet(world);
     reboot(world, 0);
@@ -67,29 +70,201 @@ STORY(silent_member_costs_an_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_n
     story_end(story);
 }
 
-/* No member has the lost event, so all vouch for the epoch. */
-STORY(snapshot_of_a_running_node, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
+static void lose_an_event(struct world *world)
 {
-    struct world *world = story_begin_with(story, 2, &(struct world_options){.restorable = true});
-
     story_meet(world);
     story_tells(world, 0, "first");
     story_meet(world);
     story_part_all(world);
-    world_stop(world, 0);
-    world_start(world, 0);
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
     world_backup(world, 0);
     world_start(world, 0);
     story_tells(world, 0, "lost");
+    world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
+}
+
+STORY(twin_shows_a_rollback_inside_a_partition, .stores = ON_SQLITE, .seeds = 2,
+      .has_bare_name = true)
+{
+    struct world *world = story_begin(story, 2);
+
+    lose_an_event(world);
+    assert_true(world_roll_back(world, 0));
+    world_start(world, 0);
+    assert_int_equal(epochs_after_a_write(world), 2);
+    world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
+    world_start(world, 0);
+    assert_int_equal(epochs_after_a_write(world), 2);
+    story_end(story);
+}
+
+STORY(kill_at_any_moment_opens_no_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
+{
+    struct world *world = story_begin_with(story, 2, &(struct world_options){0});
+
+    story_meet(world);
+    story_part_all(world);
+    for (uint64_t operation = 1; operation <= 16; operation++) {
+        assert_true(world_publish(world, 0, "x", 1));
+        world_kill_at_work(world, 0, operation, VIRTUAL_DAMAGE_NONE);
+        world_start(world, 0);
+        assert_int_equal(epochs_after_a_write(world), 1);
+    }
+    story_end(story);
+}
+
+STORY(power_loss_among_all_members_opens_no_epoch, .stores = ON_SQLITE, .seeds = 4,
+      .has_bare_name = true)
+{
+    struct world *world = story_begin(story, 3);
+
+    story_tells(world, 0, "x");
+    world_kill(world, 0, VIRTUAL_DAMAGE_LOST);
+    world_start(world, 0);
+    assert_int_equal(epochs_after_a_write(world), 1);
+    story_end(story);
+}
+
+static uint64_t first_write_ms(struct world *world, void (*end)(struct world *, unsigned))
+{
+    uint64_t begun_ms;
+
+    do { /* The world may also draw another machine, and a node then looks out for its double. */
+        world_run(world, STORY_MINUTE_MS);
+        end(world, 0);
+        world_start(world, 0);
+    } while (world_gossip(world, 0)->node->amnesia.may_be_copy);
+    begun_ms = world_now(world);
+    assert_int_equal(epochs_after_a_write(world), 1);
+    return world_now(world) - begun_ms;
+}
+
+STORY(reboot_costs_the_first_write_a_round_trip, .stores = ON_SQLITE, .seeds = 8,
+      .has_bare_name = true)
+{
+    enum { LATENCY_MS = 50 };
+    struct world *world = story_begin(story, 5);
+    uint64_t restart_ms;
+
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = LATENCY_MS});
+    restart_ms = first_write_ms(world, world_stop);
+    assert_in_range(first_write_ms(world, world_reboot), 0, restart_ms + 2 * LATENCY_MS);
+    story_end(story);
+}
+
+/* n3 is off, and has a write that n1 forgets. */
+STORY(renewal_waits_for_the_member_with_forgotten_writes, .stores = ON_SQLITE, .seeds = 4,
+      .has_bare_name = true)
+{
+    struct world *world = story_begin(story, 3);
+
     world_stop(world, 0);
-    assert_true(world_restore(world, 0));
+    world_stop(world, 1);
+    world_backup(world, 0);
+    world_start(world, 0);
+    story_puts(world, 0, "confirmed");
+    story_await(world, 2, 0, 1);
+    world_stop(world, 2);
+    world_stop(world, 0);
+    assert_true((story->seed % 2 == 0 ? world_restore : world_roll_back)(world, 0));
+    assert_int_equal(world_renew_node(world, 0), GOSSIP_ERR_SET_BACK);
+    world_start(world, 0);
+    world_start(world, 1);
+    if (story->seed % 4 < 2)
+        story_tells(world, 0, "in a new epoch");
+    story_settle(world);
+    world_stop(world, 0);
+    assert_int_equal(world_renew_node(world, 0), GOSSIP_ERR_SET_BACK);
+    world_start(world, 0);
+    world_start(world, 2);
+    story_settle(world);
+    world_stop(world, 0);
+    assert_int_equal(world_renew_node(world, 0), GOSSIP_OK);
     world_start(world, 0);
     story_settle(world);
-    reboot(world, 0); /* A clean stop does not end the doubt. */
-    assert_int_equal(epochs_after_a_write(world), 2);
+    assert_string_equal(story_values(world, 2), "confirmed");
+    story_end(story);
+}
+
+STORY(lone_node_renews_after_a_reboot, .stores = ON_SQLITE, .seeds = 1, .has_bare_name = true)
+{
+    struct world *world = story_begin(story, 1);
+
+    story_tells(world, 0, "x");
+    world_reboot(world, 0);
+    assert_int_equal(world_renew_node(world, 0), GOSSIP_OK);
+    story_end(story);
+}
+
+/* n1 restarts alone and is asked to put. Meanwhile n2 returns with a newer value. */
+STORY(waiting_put_spares_what_arrives, .seeds = 4, .has_bare_name = true)
+{
+    static const struct gossip_retention nothing = {.size = sizeof(nothing)};
+    struct world *world =
+        story_begin_with(story, 3, &(struct world_options){.absent_ms = STORY_MINUTE_MS});
+    const struct gossip_publication pen = story_put_of("pen", NULL);
+    const struct gossip_publication ink = story_put_of("ink", NULL);
+    bool has_floor = story->seed % 2 == 0;
+    struct gossip_pruned pruned;
+
+    story_meet(world);
+    story_puts(world, 1, "book");
+    story_settle(world);
+    world_stop(world, 0);
+    story_puts(world, 1, "lamp");
+    world_ask_members(world, 1);
+    world_run(world, 5 * STORY_MINUTE_MS);
+    if (has_floor)
+        assert_true(world_prune(world, 1, &nothing, &pruned) >= 0 && pruned.events == 2);
+    world_stop(world, 2);
+    story_part_all(world);
+    world_configure(world, 0, "alone-after = 5m\nabsent-after = 1m\n");
+    world_start(world, 0);
+    assert_true(world_publish_with(world, 0, &pen) && world_publish_with(world, 0, &ink));
+    world_run(world, STORY_SECOND_MS);
+    assert_int_equal(world_asked(world, 0), 2);
+    /* So that the puts are still waiting when the floor is here. */
+    host_hold_share(world_gossip(world, 0), 1);
+    for (struct publication *at = world_gossip(world, 0)->first; at != NULL; at = at->next) {
+        at->share = 1;
+    }
+    world_gossip(world, 0)->shares[1] = world_gossip(world, 0)->shares[0];
+    story_settle(world);
+    assert_string_equal(story_values(world, 0), "lamp");
+    host_hold_share(world_gossip(world, 0), 0);
+    story_settle(world);
+    assert_string_equal(story_values(world, 0), "ink lamp");
+    story_end(story);
+}
+
+static bool warns_of_epochs(struct world *world, unsigned node)
+{
+    const struct subject subject = {.gossip = world_gossip(world, node)};
+    struct telling telling = {};
+    const char *remedy = cause_of_epochs(&subject, &telling);
+
+    telling_clear(&telling);
+    return remedy != nullptr && strstr(remedy, "`restorable = no`") != nullptr;
+}
+
+STORY(only_who_adds_the_epochs_warns_of_them, .stores = ON_SQLITE, .seeds = 1,
+      .has_bare_name = true, .is_dear = true)
+{
+    struct world *world =
+        story_begin_with(story, 1, &(struct world_options){.nodes_max = 2, .unchecked = true});
+
+    while (epochs_after_a_write(world) < 1000) {
+        assert_false(warns_of_epochs(world, 0));
+        reboot(world, 0);
+    }
+    assert_true(warns_of_epochs(world, 0));
+    world_add(world);
+    story_meet(world);
+    assert_false(warns_of_epochs(world, 1));
+    world_opt_out(world, 0);
     reboot(world, 0);
-    assert_int_equal(epochs_after_a_write(world), 2);
+    assert_false(warns_of_epochs(world, 0));
     story_end(story);
 }
 
@@ -118,9 +293,7 @@ STORY(new_nodes_take_all_epochs, .stores = ON_SQLITE, .seeds = 2, .has_bare_name
 {
     enum { EPOCHS = 150 };
     struct world *world = story_begin_with(
-        story, 1,
-        &(struct world_options){
-            .restorable = true, .nodes_max = 3, .budgets[GOSSIP_BUDGET_EPOCHS] = 1});
+        story, 1, &(struct world_options){.nodes_max = 3, .budgets[GOSSIP_BUDGET_EPOCHS] = 1});
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
 
     virtual_network_set_default(world_network(world),
@@ -276,9 +449,9 @@ STORY(short_tokens_outlast_floors, .stores = ON_SQLITE, .seeds = 2, .has_bare_na
       .is_dear = true)
 {
     static const struct gossip_retention all = {.size = sizeof(all)};
-    struct world *world = story_begin_with(story, 1, &(struct world_options){.restorable = true});
+    struct world *world = story_begin_with(story, 1, &(struct world_options){0});
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
-    char *tokens[3];
+    char *tokens[2];
 
     for (size_t i = 0; i < 2; i++) {
         while (epochs_after_a_write(world) < 258 + i)
@@ -293,10 +466,7 @@ STORY(short_tokens_outlast_floors, .stores = ON_SQLITE, .seeds = 2, .has_bare_na
     assert_int_equal(gossip_has(world_gossip(world, 1), tokens[0]), 1);
     assert_int_equal(count_after(world, 1, tokens[0]), GOSSIP_ERR_PRUNED);
     assert_int_equal(count_after(world, 1, tokens[1]), 1);
-    world_gossip(world, 1)->node->peers.items[0]->holdings.version = GOSSIP_VERSION_NUMBER(0, 3, 0);
-    assert_int_equal(gossip_token(world_gossip(world, 1), &tokens[2]), GOSSIP_OK);
-    assert_memory_equal(tokens[2], "c1", 2);
-    for (size_t i = 0; i < 3; i++)
+    for (size_t i = 0; i < 2; i++)
         free(tokens[i]);
     story_end(story);
 }

@@ -48,6 +48,7 @@ static void settle(struct world *world)
 static void restart(struct world *world, unsigned node)
 {
     world_kill(world, node, VIRTUAL_DAMAGE_LOST);
+    world_opt_out(world, node); /* The stories count the events of one epoch. */
     world_start(world, node);
 }
 

@@ -131,6 +131,7 @@ static bool disarm(struct world *world, enum fault fault, uint64_t k)
     world_crash_at(world, 0, 0, VIRTUAL_DAMAGE_NONE);
     world_fail_disk(world, 0, fault == WRITE ? VIRTUAL_WRITE : VIRTUAL_SYNC, 0, 0);
     world_kill(world, 0, (enum virtual_damage)(k % VIRTUAL_DAMAGES));
+    world_opt_out(world, 0); /* The stories count the events of one epoch. */
     world_start(world, 0);
     return has_crashed || stats.failed[VIRTUAL_WRITE] + stats.failed[VIRTUAL_SYNC] > 0;
 }

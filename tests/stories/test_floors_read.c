@@ -1,5 +1,5 @@
 /*
- * Reading a node that has a floor: it answers as a twin that has pruned nothing, or says "pruned".
+ * Reading a node that has a floor: it answers as a node that has pruned nothing, or says "pruned".
  * gossip_verify() finds each kind of damage to the floor.
  */
 #include <setjmp.h>
@@ -93,30 +93,30 @@ static bool is_pruned(struct gossip *gossip, struct gossip_dot dot)
 }
 
 /* A node that has pruned nothing, and its log. */
-struct twin {
+struct unpruned {
     struct gossip *gossip;
     struct gossip_dot dots[EVENTS];
     struct splitmix random;
 };
 
 static void is_same_event(struct gossip *gossip, const struct gossip_event *event,
-                          struct twin *twin, size_t index)
+                          struct unpruned *unpruned, size_t index)
 {
     struct gossip_event whole;
 
-    assert_int_equal(gossip_event_get(twin->gossip, twin->dots[index], &whole), GOSSIP_OK);
-    assert_int_equal(dot_at(twin->gossip, gossip, event->dot).author, whole.dot.author);
+    assert_int_equal(gossip_event_get(unpruned->gossip, unpruned->dots[index], &whole), GOSSIP_OK);
+    assert_int_equal(dot_at(unpruned->gossip, gossip, event->dot).author, whole.dot.author);
     assert_int_equal(event->clock->count, whole.clock->count);
     for (size_t i = 0; i < whole.clock->count; i++) {
         struct gossip_dot dot = {whole.clock->authors[i], whole.clock->counters[i]};
 
-        assert_int_equal(gossip_vclock_get(event->clock, dot_at(gossip, twin->gossip, dot).author),
-                         dot.seq);
+        assert_int_equal(
+            gossip_vclock_get(event->clock, dot_at(gossip, unpruned->gossip, dot).author), dot.seq);
     }
 }
 
 /* The floor rises up to last while both logs are open; 0: it stays. */
-static void compare_logs(struct gossip *gossip, struct twin *twin, uint64_t last)
+static void compare_logs(struct gossip *gossip, struct unpruned *unpruned, uint64_t last)
 {
     struct gossip_event event;
     struct gossip_log *log;
@@ -127,14 +127,14 @@ static void compare_logs(struct gossip *gossip, struct twin *twin, uint64_t last
     assert_int_equal(
         log_tail_open(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, &newest), GOSSIP_OK);
     for (size_t i = 0; i < EVENTS; i++) {
-        if (!is_pruned(gossip, dot_at(gossip, twin->gossip, twin->dots[EVENTS - 1 - i]))) {
+        if (!is_pruned(gossip, dot_at(gossip, unpruned->gossip, unpruned->dots[EVENTS - 1 - i]))) {
             assert_int_equal(log_tail_next(newest, &event), 1);
-            is_same_event(gossip, &event, twin, EVENTS - 1 - i);
+            is_same_event(gossip, &event, unpruned, EVENTS - 1 - i);
         }
-        if (is_pruned(gossip, dot_at(gossip, twin->gossip, twin->dots[i])))
+        if (is_pruned(gossip, dot_at(gossip, unpruned->gossip, unpruned->dots[i])))
             continue;
         assert_int_equal(gossip_log_next(log, &event), 1);
-        is_same_event(gossip, &event, twin, i);
+        is_same_event(gossip, &event, unpruned, i);
         if (++shown == 1 && last > 0) {
             prune(gossip, last);
             assert_int_equal(gossip_log_next(log, &event), GOSSIP_ERR_PRUNED);
@@ -146,17 +146,18 @@ static void compare_logs(struct gossip *gossip, struct twin *twin, uint64_t last
     log_tail_close(newest);
 }
 
-static void compare_relations(struct gossip *gossip, struct twin *twin)
+static void compare_relations(struct gossip *gossip, struct unpruned *unpruned)
 {
     for (size_t i = 0; i < EVENTS; i++) {
         struct gossip_dot other =
-            twin->dots[(i + splitmix_next(&twin->random) % 40 + EVENTS - 20) % EVENTS];
-        struct gossip_dot a = dot_at(gossip, twin->gossip, twin->dots[i]);
-        struct gossip_dot b = dot_at(gossip, twin->gossip, other);
+            unpruned->dots[(i + splitmix_next(&unpruned->random) % 40 + EVENTS - 20) % EVENTS];
+        struct gossip_dot a = dot_at(gossip, unpruned->gossip, unpruned->dots[i]);
+        struct gossip_dot b = dot_at(gossip, unpruned->gossip, other);
         enum gossip_relation exact;
         enum gossip_relation found;
 
-        assert_int_equal(gossip_relation(twin->gossip, twin->dots[i], other, &exact), GOSSIP_OK);
+        assert_int_equal(gossip_relation(unpruned->gossip, unpruned->dots[i], other, &exact),
+                         GOSSIP_OK);
         assert_int_equal(gossip_relation(gossip, a, b, &found), GOSSIP_OK);
         if (found != GOSSIP_PRUNED || a.author == b.author || !is_pruned(gossip, a) ||
             !is_pruned(gossip, b))
@@ -164,12 +165,12 @@ static void compare_relations(struct gossip *gossip, struct twin *twin)
     }
 }
 
-static void compare_cursors(struct gossip *gossip, struct gossip *twin)
+static void compare_cursors(struct gossip *gossip, struct gossip *unpruned)
 {
     char *cursors[2];
 
     assert_int_equal(gossip_cursor(gossip, &cursors[0]), GOSSIP_OK);
-    assert_int_equal(gossip_cursor(twin, &cursors[1]), GOSSIP_OK);
+    assert_int_equal(gossip_cursor(unpruned, &cursors[1]), GOSSIP_OK);
     assert_string_equal(cursors[0], cursors[1]);
     assert_int_equal(gossip_resume(gossip, cursors[1]), 0);
     free(cursors[0]);
@@ -186,29 +187,29 @@ static void put(struct world *world, unsigned node, unsigned number)
     assert_true(world_publish_with(world, node, &publication));
 }
 
-STORY(as_its_twin, .seeds = 3)
+STORY(as_one_with_all, .seeds = 3)
 {
     struct world *world = begin(story, 3);
-    struct twin twin = {.gossip = world_gossip(world, 1), .random = {story->seed}};
+    struct unpruned unpruned = {.gossip = world_gossip(world, 1), .random = {story->seed}};
     struct gossip_event event;
     struct gossip_log *log;
     struct gossip *gossip;
 
     for (unsigned i = 0; i < EVENTS; i++) {
-        put(world, (unsigned)(splitmix_next(&twin.random) % 3), i % 17);
-        if (splitmix_next(&twin.random) % 4 == 0)
-            world_run(world, splitmix_next(&twin.random) % 60);
+        put(world, (unsigned)(splitmix_next(&unpruned.random) % 3), i % 17);
+        if (splitmix_next(&unpruned.random) % 4 == 0)
+            world_run(world, splitmix_next(&unpruned.random) % 60);
     }
     gossip = ask(world, 0);
-    assert_int_equal(gossip_log_open(twin.gossip, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);
+    assert_int_equal(gossip_log_open(unpruned.gossip, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);
     for (size_t i = 0; i < EVENTS; i++) {
         assert_int_equal(gossip_log_next(log, &event), 1);
-        twin.dots[i] = event.dot;
+        unpruned.dots[i] = event.dot;
     }
     gossip_log_close(log);
-    for (uint64_t last = 2; last < EVENTS - 1; last += 2 + splitmix_next(&twin.random) % 90) {
-        compare_logs(gossip, &twin, last);
-        compare_relations(gossip, &twin);
+    for (uint64_t last = 2; last < EVENTS - 1; last += 2 + splitmix_next(&unpruned.random) % 90) {
+        compare_logs(gossip, &unpruned, last);
+        compare_relations(gossip, &unpruned);
         assert_int_equal(is_sound(gossip), EVENTS - last);
     }
     world_stop(world, 2);
@@ -216,12 +217,12 @@ STORY(as_its_twin, .seeds = 3)
     world_add(world);
     ask(world, 3);
     assert_int_equal(is_sound(world_gossip(world, 3)), is_sound(gossip));
-    compare_logs(world_gossip(world, 3), &twin, 0);
-    compare_relations(world_gossip(world, 3), &twin);
-    compare_cursors(world_gossip(world, 3), twin.gossip);
-    compare_logs(gossip, &twin, EVENTS);
-    compare_relations(gossip, &twin);
-    compare_cursors(gossip, twin.gossip);
+    compare_logs(world_gossip(world, 3), &unpruned, 0);
+    compare_relations(world_gossip(world, 3), &unpruned);
+    compare_cursors(world_gossip(world, 3), unpruned.gossip);
+    compare_logs(gossip, &unpruned, EVENTS);
+    compare_relations(gossip, &unpruned);
+    compare_cursors(gossip, unpruned.gossip);
     assert_int_equal(is_sound(gossip), 0);
     story_end(story);
 }

@@ -240,7 +240,7 @@ STORY(limit_after_a_mended_fork, .stores = ON_SQLITE, .seed = 1)
         story_meet(world);
         if (branch == 0) {
             world_kill(world, PEER, VIRTUAL_DAMAGE_NONE);
-            assert_true(world_restore(world, PEER));
+            assert_true(story_restore_unnoticed(world, PEER));
             story_part_all(world);
         }
     }

@@ -186,7 +186,7 @@ static void disturb(struct splitmix *lots, struct world *world, unsigned node)
         break;
     case 4: /* Nothing tells it: what it writes may fork it. */
         world_kill(world, node, VIRTUAL_DAMAGE_NONE);
-        world_restore(world, node);
+        story_restore_unnoticed(world, node);
         world_start(world, node);
         break;
     case 5: /* Its files do: it goes on in a new epoch. */

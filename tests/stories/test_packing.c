@@ -48,7 +48,7 @@ static int open_site(struct site *site, size_t pack_least)
         site->disk = virtual_disk_create(1);
     error = virtual_disk_open_store(site->disk, "node.db", mode, NULL, 0, &site->store);
     options.store = site->store;
-    return error < 0 ? error : lifecycle_create(&options, 16384, pack_least, &site->gossip);
+    return error < 0 ? error : lifecycle_create(&options, NULL, 16384, pack_least, &site->gossip);
 }
 
 static void close_site(struct site *site)

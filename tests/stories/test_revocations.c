@@ -355,7 +355,7 @@ STORY(left_node_reads_nothing_new, .stores = ON_SQLITE)
     story_tells(world, OPERATOR, "after");
     world_stop(world, LOST);
     if (story->seed % 2 == 0)
-        assert_true(world_restore(world, LOST));
+        assert_true(story_restore_unnoticed(world, LOST));
     world_start(world, LOST);
     story_tells(world, OPERATOR, "pushed");
     world_run(world, 10 * STORY_MINUTE_MS);
@@ -384,7 +384,7 @@ STORY(restored_node_is_told_that_it_has_left, .stores = ON_SQLITE)
     world_stop(world, LOST);
     assert_int_equal(world_prune(world, OPERATOR, &keep, &pruned), GOSSIP_OK);
     assert_int_equal(pruned.events, 4 - keep.keep_events);
-    assert_true(world_restore(world, LOST));
+    assert_true(story_restore_unnoticed(world, LOST));
     world_start(world, LOST);
     world_run(world, STORY_MINUTE_MS);
     world_stop(world, OPERATOR);
@@ -520,7 +520,7 @@ static void churn(struct world *world, unsigned nodes)
 static void thief_tries(struct world *world, unsigned victim)
 {
     world_stop(world, LOST);
-    assert_true(world_restore(world, LOST));
+    assert_true(story_restore_unnoticed(world, LOST));
     world_start(world, LOST);
     assert_int_equal(gossip_remove(world_gossip(world, LOST), key_of(world, victim), 1, NULL),
                      GOSSIP_OK);

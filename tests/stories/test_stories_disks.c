@@ -411,10 +411,11 @@ static void set_back(struct story *story, bool by_copying, unsigned lost)
     }
     story_meet(world);
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
-    assert_true(by_copying ? world_copy_back(world, 0) : world_restore(world, 0));
+    assert_true(by_copying ? world_copy_back(world, 0) : story_restore_unnoticed(world, 0));
     world_start(world, 0);
     assert_string_equal(story_clock(world, 0), "{n1:100}");
-    assert_int_equal(start_of(world, 0).evidence, by_copying ? GOSSIP_EVIDENCE_MOVED : 0);
+    assert_int_equal(start_of(world, 0).evidence,
+                     by_copying ? GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_SIDE : 0);
     assert_int_not_equal(start_of(world, 0).state, GOSSIP_START_READY);
     /* What is published at once waits until all that is known of it is back. */
     assert_true(world_publish(world, 0, "next", 4));
@@ -452,6 +453,7 @@ static void set_back(struct story *story, bool by_copying, unsigned lost)
         world_start(world, 0);
         assert_int_equal(epochs(world, 0), 2);
         assert_int_equal(start_of(world, 0).evidence, 0);
+        world_run(world, 20 * STORY_SECOND_MS);
     }
     assert_int_equal(story_tells(world, 0, "on"), 3);
     story_meet(world);
@@ -530,7 +532,7 @@ STORY(boots_are_heard_of, .stores = ON_SQLITE)
     story_meet(world);
     boots = story_stats(world, 0).boot;
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
     assert_true(story_stats(world, 0).boot < boots);
     while (start_of(world, 0).state != GOSSIP_START_READY && world_is_sound(world))
@@ -577,7 +579,7 @@ STORY(boots_are_heard_of_without_room, .stores = ON_SQLITE)
     story_meet(world);
     boots = story_stats(world, 0).boot;
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
     boot = story_stats(world, 0).boot;
     world_fill_disk(world, 0, 0);
@@ -620,7 +622,7 @@ STORY(boot_is_heard_of_late, .stores = ON_SQLITE)
     struct world *world = story_begin(story, 2);
 
     back_up_and_go_on(world);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
     story_tells(world, 0, "alone");
     assert_int_equal(epochs(world, 0), 1);
@@ -1017,12 +1019,13 @@ static void lose_state(struct story *story, bool by_copying)
     story_meet(world);
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
     if (copy == NULL) {
-        assert_true(by_copying ? world_copy_back(world, 0) : world_restore(world, 0));
+        assert_true(by_copying ? world_copy_back(world, 0) : story_restore_unnoticed(world, 0));
         return;
     }
     world_store(world, 0)->ops->close(world_store(world, 0));
     world->nodes[0].store = copy;
     world->nodes[0].disk_is = CHECKER_SET_BACK_UNSEEN;
+    world_opt_out(world, 0);
 }
 
 /* How many events with this payload node shows, and the dot of the last. */
@@ -1148,13 +1151,15 @@ STORY(side_file_is_missing, .stores = ON_SQLITE)
 
 /* D11: the end of the log is damaged, or all of it gone. SQLite takes it for one that ends there,
  * and finds nothing wrong. Of a whole log the side file tells, since the boot went with it; of its
- * last commits only those who have heard of them. Either way the next event is in a new epoch. */
+ * last commits the twin, or after a reboot those who have heard of them. Either way the next event
+ * is in a new epoch. */
 STORY(log_is_damaged, .stores = ON_SQLITE)
 {
     struct world_options options = {.unchecked = true}; /* The record knows nothing of this. */
     struct world *world = story_begin_with(story, 2, &options);
     struct virtual_disk *disk = world_disk(world, 0);
     bool is_all = story->seed % 2 == 0;
+    bool has_booted = story->seed % 4 < 2;
 
     story_tells(world, 0, "first");
     story_meet(world);
@@ -1169,8 +1174,10 @@ STORY(log_is_damaged, .stores = ON_SQLITE)
     else
         assert_true(virtual_disk_cut(disk, "node.db-wal",
                                      virtual_disk_size(disk, "node.db-wal") - 1 - story->seed));
+    if (has_booted)
+        world_reboot(world, 0);
     world_start(world, 0);
-    assert_int_equal(start_of(world, 0).evidence, is_all ? GOSSIP_EVIDENCE_SIDE : 0);
+    assert_int_equal(start_of(world, 0).evidence, is_all || !has_booted ? GOSSIP_EVIDENCE_SIDE : 0);
     story_tells(world, 0, "next");
     assert_int_equal(epochs(world, 0), 2);
     story_meet(world);
@@ -1327,7 +1334,7 @@ STORY(clone_is_put_away, .stores = ON_SQLITE)
     world_stop(world, 0);
     world_fail_disk(world, 0, failing, 0, 0);
     if (is_restored)
-        assert_true(world_restore(world, 0));
+        assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
     is_kept = strstr(story_log(world, 0), "copy") != NULL;
     assert_int_equal(is_kept, !is_restored && failing == VIRTUAL_SYNC);
@@ -1440,7 +1447,7 @@ STORY(side_file_is_missing_before_the_first_event, .stores = ON_SQLITE)
     story_await(world, 1, 0, story_tells(world, 0, "forgotten"));
     world_stop(world, 0);
     story_part_all(world);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     assert_true(virtual_disk_remove(world_disk(world, 0), "node.db.side"));
     world_start(world, 0);
     assert_int_equal(start_of(world, 0).evidence, GOSSIP_EVIDENCE_SIDE);

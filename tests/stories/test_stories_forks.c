@@ -78,7 +78,8 @@ static void back_up(struct world *world)
 static void set_back(const struct story *story, struct world *world)
 {
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
-    assert_true(story->seed % 2 == 0 ? world_restore(world, 0) : world_copy_back(world, 0));
+    assert_true(story->seed % 2 == 0 ? story_restore_unnoticed(world, 0)
+                                     : world_copy_back(world, 0));
 }
 
 /* Node 0 has written "trunk", of which there is a backup, and is set back to that. */
@@ -95,7 +96,7 @@ static void go_back(struct world *world)
 {
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
     story_part_all(world);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
 }
 
@@ -363,7 +364,7 @@ STORY(owner_forgets_it_alone, .stores = ON_SQLITE)
     come_once(world, 3, all);
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
     story_part_all(world);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
     world_run(world, 2 * STORY_MINUTE_MS);
     world_heal(world);

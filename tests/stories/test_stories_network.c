@@ -635,7 +635,8 @@ static void make_store(struct world *world, unsigned node, const struct old_auth
 
 static struct world *begin_old(struct story *story, uint64_t count)
 {
-    struct world_options options = {.stopped = true, .unchecked = true};
+    struct world_options options = {
+        .stopped = true, .unchecked = true, .never_restored = UINT64_MAX};
     struct world *world = story_begin_with(story, OLD_NODES, &options);
     struct old_author authors[OLD_NODES];
 

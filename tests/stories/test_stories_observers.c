@@ -245,7 +245,7 @@ STORY(follows_a_cut, .stores = ON_SQLITE)
     story_await(world, 1, 0, 4);
     /* The whole machine is set back, and meets nobody: so it cannot know. */
     world_stop(world, 0);
-    assert_true(world_restore(world, 0));
+    assert_true(story_restore_unnoticed(world, 0));
     story_part_all(world);
     world_start(world, 0);
     story_tells(world, 0, "other branch");

@@ -70,7 +70,7 @@ void story_set_back(struct world *world, unsigned node)
     world_kill(world, node, VIRTUAL_DAMAGE_NONE);
     story_part_all(world);
     world_run(world, STORY_SECOND_MS); /* Datagrams that are on their way would tell it. */
-    assert_true(world_restore(world, node));
+    assert_true(story_restore_unnoticed(world, node));
     world_start(world, node);
 }
 

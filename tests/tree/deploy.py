@@ -89,8 +89,6 @@ class Settings(Case):
     def settings(self, *variables):
         """With the variables that systemd would set. The check prints them before it tries the port."""
         unit = re.search(r"(?m)^Environment=(.*)", (UNITS / "gossip@.service").read_text())[1].split()
-        installed = self.place / "etc/default/gossip.installed"
-        unit += re.findall(r"(?m)^GOSSIP.*", installed.read_text()) if installed.exists() else []
         said = attempt("env", *unit, *variables, "sh", self.place / "node", "n1", "--check").stdout
         return dict(re.findall(r"(?m)^([\w-]+) = (\S*)", said))
 
@@ -112,10 +110,13 @@ class Settings(Case):
                         listen=":0", restorable="no", unheard_after="never")
         self.assert_has(self.settings("GOSSIP_UNHEARD=--unheard-after 1h"), restorable="yes", unheard_after="1h")
 
-    def test_upgrade_leaves_nodes_as_they_were(self):
+    def test_upgrade_makes_nodes_restorable(self):
         self.install("0.2.0")
-        self.assert_has(self.settings(), listen=":7001", restorable="no", unheard_after="5m")
-        self.assert_has(self.settings("GOSSIP_RESTORABLE=--restorable"), restorable="yes")
+        self.assert_has(self.settings(), listen=":7001", restorable="yes", unheard_after="5m")
+
+    def test_no_unit_removes_the_twin(self):
+        for unit in UNITS.glob("*.service"):
+            self.assertNotRegex(unit.read_text(), r"(?m)^(RemoveIPC|DynamicUser|PrivateIPC)=", unit.name)
 
 
 class Backups(Case):

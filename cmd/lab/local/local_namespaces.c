@@ -8,8 +8,8 @@
  * the fault transport in our nodes. At the sender's end, sendto() would return an error for a
  * dropped datagram, which no real network does.
  *
- * Host names and reboots come from files that this process mounts over those of the system, in a
- * mount namespace of its own.
+ * Host names come from a file that this process mounts over that of the system, in a mount
+ * namespace of its own.
  */
 #include "cmd/lab/local/local_state.h"
 
@@ -35,8 +35,7 @@ enum {
     BURST_LEAST = 4000
 };
 
-#define HOSTS   "/etc/hosts"
-#define BOOT_ID "/proc/sys/kernel/random/boot_id"
+#define HOSTS "/etc/hosts"
 
 /* The address of a node without its port, as arguments for %.*s. */
 #define IP_OF(node) (int)strcspn((node)->address, ":"), (node)->address
@@ -321,34 +320,27 @@ bool local_access(struct stage *stage, unsigned number, const struct virtual_acc
     return true;
 }
 
-/* ---- Names and boots. ---- */
+/* ---- Names. ---- */
 
-static struct local_mount *mount_of(struct local *local, const char *target)
+/* From now on HOSTS has these lines after its own. */
+static bool extend_hosts(struct local *local, const char *lines)
 {
-    return strcmp(target, HOSTS) == 0 ? &local->hosts : &local->boot;
-}
-
-/* From now on target has this text; with keeps, after its own. */
-static bool replace(struct local *local, const char *target, bool keeps, const char *lines)
-{
-    struct local_mount *state = mount_of(local, target);
-    char *path = room_print("%s/+%s", local->place, strrchr(target, '/') + 1);
+    struct local_mount *hosts = &local->hosts;
+    char *path = room_print("%s/+hosts", local->place);
     struct text text = {0};
     bool is_good;
 
-    if (!state->is_mounted && state->original.size == 0)
-        local_read_file(target, SIZE_MAX, &state->original);
-    text_print(&text, "%s%s", keeps ? room_text(&state->original) : "", lines);
-    is_good =
-        local_write_file(path, &text) &&
-        (state->is_mounted ||
-         ((local->hosts.is_mounted || local->boot.is_mounted ||
-           (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0)) &&
-          mount(path, target, NULL, MS_BIND, NULL) == 0));
+    if (!hosts->is_mounted && hosts->original.size == 0)
+        local_read_file(HOSTS, SIZE_MAX, &hosts->original);
+    text_print(&text, "%s%s", room_text(&hosts->original), lines);
+    is_good = local_write_file(path, &text) &&
+              (hosts->is_mounted ||
+               (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
+                mount(path, HOSTS, NULL, MS_BIND, NULL) == 0));
     if (!is_good)
-        local_refuse(local, "cannot give the nodes their own %s: %s; play it --on sim", target,
+        local_refuse(local, "cannot give the nodes their own " HOSTS ": %s; play it --on sim",
                      strerror(errno));
-    state->is_mounted = state->is_mounted || is_good;
+    hosts->is_mounted = hosts->is_mounted || is_good;
     text_clear(&text);
     free(path);
     return is_good;
@@ -358,10 +350,7 @@ void local_unmount(struct local *local)
 {
     if (local->hosts.is_mounted)
         umount2(HOSTS, MNT_DETACH);
-    if (local->boot.is_mounted)
-        umount2(BOOT_ID, MNT_DETACH);
     text_clear(&local->hosts.original);
-    text_clear(&local->boot.original);
 }
 
 void local_add_name(const void *context, unsigned number, struct text *ret_text)
@@ -385,7 +374,7 @@ static bool write_names(struct local *local)
             if (node_set_is_empty(local->nodes[i].named) ? i == j
                                                          : node_set_has(&local->nodes[i].named, j))
                 text_print(&lines, "%.*s node%u.invalid\n", IP_OF(&local->nodes[j]), i + 1);
-    is_good = replace(local, HOSTS, true, room_text(&lines));
+    is_good = extend_hosts(local, room_text(&lines));
     text_clear(&lines);
     return is_good;
 }
@@ -416,21 +405,9 @@ bool local_move(struct stage *stage, unsigned number)
            (!local->hosts.is_mounted || write_names(local));
 }
 
-void local_reboot(struct stage *stage, unsigned number)
+static bool prepare(struct local *local, bool needs_names)
 {
-    local_of(stage)->nodes[number].reboots++;
-}
-
-/* A node reads the id of its boot only while it starts, and nodes start one after the other. */
-static bool prepare(struct local *local, unsigned number, bool needs_names)
-{
-    unsigned reboots = local->nodes[number].reboots;
-    char id[48] = "";
-
-    if (reboots > 0)
-        snprintf(id, sizeof(id), "%08x-0000-4000-8000-%012x\n", number + 1, reboots);
-    return (!needs_names || local->hosts.is_mounted || write_names(local)) &&
-           ((reboots == 0 && !local->boot.is_mounted) || replace(local, BOOT_ID, reboots == 0, id));
+    return !needs_names || local->hosts.is_mounted || write_names(local);
 }
 
 const struct local_network local_namespaces = {

@@ -163,8 +163,7 @@ bool local_spawn(struct local *local, unsigned number)
     is_good = node_options_read_text(room_text(&lines), &options, error, sizeof(error)) >= 0 ||
               local_refuse(local, "%s", error);
     if (is_good && local->network->prepare)
-        is_good =
-            local->network->prepare(local, number, options.join_count > 0 || options.advertise);
+        is_good = local->network->prepare(local, options.join_count > 0 || options.advertise);
     local->nodes[number].payload_max = options.node.payload_max;
     is_good = is_good && spawn_with(local, number, &options.settings);
     settings_clear(&options.settings);

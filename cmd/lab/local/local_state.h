@@ -33,16 +33,15 @@ struct local_network {
      * node can be added. */
     bool (*add)(struct local *local, unsigned node);
 
-    /* Makes the machine of node ready for its start: its boot, and with needs_names the host names
-     * of all nodes. NULL: all nodes share this machine, and there are no names. */
-    bool (*prepare)(struct local *local, unsigned node, bool needs_names);
+    /* Before a node's start: with needs_names, gives all nodes their host names. NULL: all nodes
+     * share this machine, and there are no names. */
+    bool (*prepare)(struct local *local, bool needs_names);
 };
 
 extern const struct local_network local_loopback;   /* On 127.77.1.1 and so on. */
 extern const struct local_network local_namespaces; /* Each node in its own namespace. */
 
 /* As in stage_ops, for local_namespaces. local_unmount() is for the end of any stage. */
-void local_reboot(struct stage *stage, unsigned node);
 bool local_nat(struct stage *stage, unsigned node, uint32_t timeout_ms);
 bool local_access(struct stage *stage, unsigned node, const struct virtual_access *access);
 bool local_move(struct stage *stage, unsigned node);
@@ -76,7 +75,6 @@ struct local_node {
     bool is_guest;
     bool is_bound; /* Its process listens on one address, so it cannot move. */
     unsigned moves;
-    unsigned reboots;
     unsigned nats;         /* How many it has been behind. */
     uint32_t nat_ms;       /* 0: it is behind none now. */
     struct node_set named; /* The nodes whose addresses its name has; empty: its own. */
@@ -119,7 +117,6 @@ struct local {
     int place_lock; /* Held while place is in use. */
     unsigned count;
     struct local_mount hosts;
-    struct local_mount boot;
     int signals;
     int wake; /* During advance(), the stage's; else -1. */
     bool is_awake;

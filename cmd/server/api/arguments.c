@@ -1,4 +1,4 @@
-/* Holds requests against the table of routes, and reads their arguments. */
+/* Holds the arguments of a request against its route, and reads them. */
 #include "cmd/server/api/routes.h"
 
 #include <assert.h>
@@ -9,51 +9,26 @@
 
 enum { NAME_SHOWN = 64 };
 
-static bool is_read(const struct api_request *request)
+const struct route_parameter route_common[] = {
+    {.name = "full", .type = PARAMETER_FLAG, .text = "name authors with all their digits"},
+    {.name = "former",
+     .type = PARAMETER_FLAG,
+     .text = "in text, list former authors and members too"},
+    {.name = "short", .type = PARAMETER_FLAG, .text = "leave former authors and members out"},
+    {.name = "colour", .type = PARAMETER_FLAG, .text = "colours in text"},
+    {.name = "_", .type = PARAMETER_BYTES}, /* Ignored; clients add it against caches. */
+    {.name = NULL},
+};
+
+bool route_is_read(const struct api_request *request)
 {
     return strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0;
-}
-
-static bool is_at(const struct route *route, const struct api_request *request, bool only_probes)
-{
-    size_t length = strlen(route->path);
-
-    return strncmp(route->path, request->path, length) == 0 && (!only_probes || route->probe) &&
-           (!request->path[length] ||
-            (route->form == ROUTE_LIST && strcmp(request->path + length, ROUTE_ARRAY) == 0));
 }
 
 /* A put compares names a hundred times, and most differ at once. */
 static bool is_same(const char *a, const char *b)
 {
     return *a == *b && strcmp(a, b) == 0;
-}
-
-const struct route *route_find(const struct api_request *request, bool only_probes,
-                               struct api_response *response)
-{
-    struct text allow = {0};
-
-    for (const struct route *route = routes; route < routes + route_count; route++)
-        if (is_at(route, request, only_probes) &&
-            strcmp(route->method, is_read(request) ? "GET" : request->method) == 0)
-            return route;
-    for (const struct route *route = routes; route < routes + route_count; route++)
-        if (is_at(route, request, only_probes))
-            text_print(&allow, "%s%s%s", allow.size ? ", " : "", route->method,
-                       route->probe ? ", HEAD" : "");
-    if (allow.failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else if (allow.size > 0)
-        api_refuse_method(allow.data, response);
-    else
-        api_answer_error(response, 404, EXIT_USAGE, "there is nothing at this path",
-                         only_probes
-                             ? "ask for /healthz, /readyz or /metrics; all else is on the node's "
-                               "socket"
-                             : "docs/reference/api.md, or gossip-api(7), lists all paths");
-    text_clear(&allow);
-    return NULL;
 }
 
 static const struct route_parameter *find_in(const struct route_parameter *list, const char *name)
@@ -202,13 +177,13 @@ bool route_check(const struct route *route, const struct api_request *request,
     struct misfit misfit = {{0}, {0}};
     bool fits;
 
-    if (request->condition && !is_read(request)) {
+    if (request->condition && !route_is_read(request)) {
         text_print(&misfit.error, "the header %s is not honoured", request->condition);
         text_add(&misfit.hint, "use the argument if=absent, or if=unchanged with the context of a "
                                "read; once makes a repeated write harmless");
     }
     for (size_t i = 0; i < request->argument_count && !has_misfit(&misfit); i++) {
-        if (!judge(route, request, &request->arguments[i], &misfit) || !is_read(request))
+        if (!judge(route, request, &request->arguments[i], &misfit) || !route_is_read(request))
             continue;
         if (misfit.error.size > 0 && response->notice.size == 0)
             text_print(&response->notice, "%s, and was ignored", misfit.error.data);
@@ -221,7 +196,7 @@ bool route_check(const struct route *route, const struct api_request *request,
         text_print(&misfit.hint, "add %s= and %s", at->name, at->text);
     }
     fits = !has_misfit(&misfit);
-    if (!fits && !is_read(request))
+    if (!fits && !route_is_read(request))
         text_add(&misfit.error, "; nothing was done");
     if (misfit.error.failed || misfit.hint.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);

@@ -422,12 +422,32 @@ static void add_dot(struct log *log, const char *author, uint64_t seq)
     text_clear(&dot);
 }
 
+static const char *why_epoch(const struct gossip_notice *notice)
+{
+    switch ((enum gossip_epoch_reason)notice->number) {
+    case GOSSIP_EPOCH_SET_BACK:
+        return "the store was restored or copied";
+    case GOSSIP_EPOCH_FORK:
+        return "two events had one name";
+    case GOSSIP_EPOCH_NEW_KEY:
+        return "the node has a new key";
+    case GOSSIP_EPOCH_REBOOT:
+        break;
+    }
+    return notice->name[0] ? "a reboot or a new container may have been a restore, and this member "
+                             "has not ruled that out"
+                           : "a reboot or a new container may have been a restore, and no member "
+                             "is known that could rule that out";
+}
+
 /* What the reader can do; NULL: nothing. */
 static const char *next_of(const struct gossip_notice *notice, const char *text)
 {
     switch (notice->kind) {
     case GOSSIP_NOTICE_DIRECTORY_GONE:
         return DIRECTORY_GONE_REMEDY;
+    case GOSSIP_NOTICE_NO_TWIN:
+        return NO_TWIN "; " NO_TWIN_REMEDY;
     case GOSSIP_NOTICE_DISK_FULL:
         if (strstr(text, FILE_NOT_RESCUED))
             return STRANDED "; " STRANDED_REMEDY;
@@ -518,6 +538,9 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
             break;
         case FIELD_EVIDENCE:
             add_evidence(log, notice->number);
+            break;
+        case FIELD_REASON:
+            log_add(log, field, why_epoch(notice));
             break;
         case FIELD_BUDGET:
             log_add(log, field, gossip_budget_name((enum gossip_budget)notice->number));

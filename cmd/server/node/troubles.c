@@ -102,8 +102,8 @@ static void look_at_warning(struct troubles *troubles, const struct subject *sub
 /* The other warnings have messages of their own, or follow from a command. */
 static void look_at_node(struct troubles *troubles, const struct subject *subject, struct log *log)
 {
-    static const enum finding logged[] = {WARNING_DISK_LOW, WARNING_CLOCK, WARNING_OTHER_CLUSTER,
-                                          WARNING_LIMIT, WARNING_MEMBERS};
+    static const enum finding logged[] = {WARNING_DISK_LOW, WARNING_CLOCK,  WARNING_OTHER_CLUSTER,
+                                          WARNING_LIMIT,    WARNING_EPOCHS, WARNING_MEMBERS};
 
     for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++)
         look_at_warning(troubles, subject, logged[i], log);

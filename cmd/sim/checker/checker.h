@@ -10,6 +10,7 @@
 #ifndef GOSSIP_LAB_CHECKER_H
 #define GOSSIP_LAB_CHECKER_H
 
+#include "cmd/base/counts.h"
 #include "cmd/sim/checker/history.h"
 #include "gossip/retention.h"
 #include "gossip/values.h"
@@ -167,6 +168,10 @@ void checker_evicted(struct checker *checker, const uint8_t *bytes, size_t size)
 /* The machine of a restorable node has booted, so the node may open an epoch. */
 void checker_rebooted(struct checker *checker, unsigned node);
 
+/* A restorable node starts on a disk that was set back. It must use no dot again that a member has.
+ */
+void checker_guard(struct checker *checker, unsigned node);
+
 /* The cluster has one more secret. */
 void checker_renewed(struct checker *checker, const uint8_t *secret);
 
@@ -235,7 +240,12 @@ struct checker_request {
     struct gossip_dot dot;
     const struct gossip_publication *publication; /* NULL: the node deletes by itself ... */
     struct gossip_dot expired;                    /* ... this value, whose ttl is over. */
+    const struct counts *held; /* Of a put that has waited: what the node held when it was asked. */
+    bool was_held_back;        /* The wait had begun by then, so the put must spare all else. */
 };
+
+/* Copies what node holds now, for such a request. */
+void checker_copy_held(const struct checker *checker, unsigned node, struct counts *ret_held);
 
 /* Call this before a save that has publications with a key, a cursor or received_by. requests is
  * lent until the next call. */

@@ -189,7 +189,13 @@ bool checker_is_abandoned(struct checker *checker, unsigned number,
 
 void checker_rebooted(struct checker *checker, unsigned number)
 {
-    checker->nodes[number].has_rebooted = checker->nodes[number].is_guarded = true;
+    checker->nodes[number].has_rebooted = true;
+    checker_guard(checker, number);
+}
+
+void checker_guard(struct checker *checker, unsigned number)
+{
+    checker->nodes[number].is_guarded = true;
     for (unsigned i = 0; i < checker->node_max; i++)
         pair_of(checker, number, i)->was_member = pair_of(checker, number, i)->is_member;
 }

@@ -233,9 +233,32 @@ static void check_condition(struct checker *checker, unsigned number,
     free(writes.events);
 }
 
-static void check_seen(struct checker *checker, unsigned number, uint32_t written,
-                       const struct gossip_publication *publication)
+void checker_copy_held(const struct checker *checker, unsigned number, struct counts *ret_held)
 {
+    counts_copy(ret_held, &checker->nodes[number].have);
+}
+
+/* A plain put that has waited replaces what its node held when it was asked, and its own writes. */
+static void check_late(struct checker *checker, unsigned number, const struct history_event *event,
+                       const struct checker_request *request)
+{
+    const struct node_record *node = &checker->nodes[number];
+    struct past known = {0};
+
+    counts_copy(&known.least, request->held);
+    for (uint32_t i = 0; i < checker->history.author_count; i++) {
+        if (checker_is_own(checker, number, i))
+            counts_set(&known.least, i, counts_get(&node->have, i));
+    }
+    counts_copy(&known.most, request->was_held_back ? &known.least : &node->have);
+    check_replaced(checker, number, event, NULL, &known);
+    past_clear(&known);
+}
+
+static void check_seen(struct checker *checker, unsigned number, uint32_t written,
+                       const struct checker_request *request)
+{
+    const struct gossip_publication *publication = request->publication;
     const struct history *history = &checker->history;
     const struct node_record *node = &checker->nodes[number];
     const struct history_event *event = &history->events[written];
@@ -251,6 +274,8 @@ static void check_seen(struct checker *checker, unsigned number, uint32_t writte
         check_condition(checker, number, event, &shown);
     if (publication->context != NULL)
         check_replaced(checker, number, event, &shown, &context);
+    else if (request->held != NULL)
+        check_late(checker, number, event, request);
     else if (event->key != NULL)
         check_replaced(checker, number, event, NULL, publication->seen != NULL ? &cursor : &held);
     token_clear(&seen);
@@ -345,7 +370,7 @@ void checker_check_request(struct checker *checker, unsigned number, uint32_t wr
                        "n%u writes an event, and lacks one that its writer had seen\n  %s",
                        number + 1, checker_event_text(checker, written, text));
     else
-        check_seen(checker, number, written, publication);
+        check_seen(checker, number, written, &request);
 }
 
 /* How many events of key node has delivered, also behind cuts. */

@@ -138,7 +138,7 @@ static bool restore(struct play *play, const struct statement *statement, unsign
     if (stage->journal->nodes[node].backup !=
         (is_of_files ? STATEMENT_BACKUP : STATEMENT_BACKUP_STORE))
         return statement->is_all || stage_refuse(stage, "there is no backup of it");
-    if (!(is_of_files ? stage->ops->restore(stage, node, statement->is_machine)
+    if (!(is_of_files ? stage->ops->restore(stage, node, statement->restored)
                       : run_verb(play, statement, node)))
         return false;
     journal_restored(stage->journal, play_now(play), statement->line, node);

@@ -77,9 +77,9 @@ struct stage_ops {
     bool (*drift)(struct stage *stage, unsigned node, int32_t ppm);
     void (*install)(struct stage *stage, unsigned node, const char *program);
 
-    /* These need ABILITY_HOSTS. reboot() is for a node that is down. nat() is as world_set_nat().
-     */
-    void (*reboot)(struct stage *stage, unsigned node);
+    void (*reboot)(struct stage *stage, unsigned node); /* Of a node that is down. */
+
+    /* These need ABILITY_HOSTS. nat() is as world_set_nat(). */
     bool (*nat)(struct stage *stage, unsigned node, uint32_t timeout_ms);
     bool (*access)(struct stage *stage, unsigned node, const struct virtual_access *access);
     bool (*move)(struct stage *stage, unsigned node);
@@ -108,7 +108,7 @@ struct stage_ops {
 
     /* The node must be down. */
     bool (*backup)(struct stage *stage, unsigned node);
-    bool (*restore)(struct stage *stage, unsigned node, bool is_machine);
+    bool (*restore)(struct stage *stage, unsigned node, enum restored what);
     bool (*clone)(struct stage *stage, unsigned node, unsigned copy);
 
     /* Does what the verb of STATEMENT_BACKUP_STORE, RESTORE_STORE or RENEW_NODE does. */

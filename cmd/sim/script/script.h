@@ -158,9 +158,9 @@ enum ability {
     ABILITY_PROGRAMS,   /* Run another program as a node. */
     ABILITY_COMMANDS,   /* Run the user's program, and commands beside it. */
     ABILITY_FORGETTING, /* Start nodes without their clocks. */
-    ABILITY_HOSTS,   /* Give each node a machine with its own boot, line, NAT, address and name. */
-    ABILITY_SERVERS, /* Honour the settings of sockets and logs. */
-    ABILITY_SITES,   /* Put several nodes behind one line. */
+    ABILITY_HOSTS,      /* Give each node a machine with its own line, NAT, address and name. */
+    ABILITY_SERVERS,    /* Honour the settings of sockets and logs. */
+    ABILITY_SITES,      /* Put several nodes behind one line. */
     ABILITIES,
 };
 
@@ -286,6 +286,13 @@ struct script_marks {
     size_t count;
 };
 
+/* What `restore` puts back. */
+enum restored {
+    RESTORED_FILES,   /* As a person copies them. */
+    RESTORED_MACHINE, /* A snapshot, from which the machine boots. */
+    RESTORED_VOLUME,  /* A snapshot, while the machine stays up. */
+};
+
 struct statement {
     enum statement_kind kind;
     unsigned traits;    /* Bits of enum trait. Its row gives these two, ... */
@@ -329,7 +336,7 @@ struct statement {
     uint64_t number;  /* Of events, also expected ones; for a load, of events per time_ms. */
     uint64_t time_ms; /* Of a load, a setting, a prune, a wait, a skew or a slow disk. */
     bool is_negative; /* The skew sets the clock back, or the drift slows it. */
-    bool is_machine;  /* Restore the whole machine, so that the node cannot notice. */
+    enum restored restored;
     enum script_disk disk;
     enum script_topology topology;
     enum script_damage damage;

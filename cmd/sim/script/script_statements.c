@@ -554,8 +554,11 @@ static void read_start(struct script_reader *reader, struct statement *statement
 static void read_restore(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
-    statement->is_machine = reader_take_word(reader, "machine");
-    if (statement->is_machine)
+    if (reader_take_word(reader, "machine"))
+        statement->restored = RESTORED_MACHINE;
+    else if (reader_take_word(reader, "volume"))
+        statement->restored = RESTORED_VOLUME;
+    if (statement->restored != RESTORED_FILES)
         statement->needs = ABILITY_MACHINE;
 }
 
@@ -731,7 +734,7 @@ const struct script_row statement_rows[STATEMENTS] = {
 
     [STATEMENT_CONFIG] = {"config", reader_read_config, TRAIT_EARLY | TRAIT_ONCE},
     [STATEMENT_REBOOT] = {"reboot", reader_need_choice, PROCESS_FAULT | TRAIT_PATIENT,
-                          ABILITY_HOSTS, .fits = UP, .leaves = PROCESS_UP},
+                          ABILITY_PROCESSES, .fits = UP, .leaves = PROCESS_UP},
     [STATEMENT_RESTART] = {"restart", reader_need_choice, PROCESS_FAULT | TRAIT_PATIENT, .fits = UP,
                            .leaves = PROCESS_UP},
     [STATEMENT_WAIT] = {"wait", read_wait, TRAIT_ONCE},

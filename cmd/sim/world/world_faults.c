@@ -164,6 +164,7 @@ int world_restore_store(struct world *world, unsigned number)
 
 enum way_back {
     IN_PLACE,
+    WITHOUT_REBOOT,
     WRITTEN_OVER,
     DATABASE_ALONE,
     OTHER_FILES,
@@ -173,6 +174,7 @@ static bool put_back(struct world_node *node, enum way_back way)
 {
     switch (way) {
     case IN_PLACE:
+    case WITHOUT_REBOOT:
         node->world->stats.restored++;
         return virtual_disk_restore(node->disk, node->backup);
     case WRITTEN_OVER:
@@ -195,8 +197,8 @@ static bool put_back(struct world_node *node, enum way_back way)
 
 static bool set_back(struct world *world, unsigned number, enum way_back way)
 {
-    static const char *const words[] = {"", ", written over its files", ", but for its side file",
-                                        ", in other files"};
+    static const char *const words[] = {"", ", without a reboot", ", written over its files",
+                                        ", but for its side file", ", in other files"};
     struct world_node *node = &world->nodes[number];
 
     if (node->backup == NULL || node->state != WORLD_DOWN)
@@ -209,7 +211,7 @@ static bool set_back(struct world *world, unsigned number, enum way_back way)
     node->disk_is = way == OTHER_FILES ? CHECKER_SET_BACK_SEEN : CHECKER_SET_BACK_UNSEEN;
     node->reboots += way == IN_PLACE;
     node->is_flipped = node->is_backup_flipped;
-    node->is_restored = node->is_restored || way == IN_PLACE || way == WRITTEN_OVER;
+    node->is_restored = node->is_restored || way <= WRITTEN_OVER;
     memset(node->joined, 0, sizeof(node->joined));
     world_narrate(world, "n%u is set back to its backup%s", number + 1, words[way]);
     return true;
@@ -218,6 +220,11 @@ static bool set_back(struct world *world, unsigned number, enum way_back way)
 bool world_restore(struct world *world, unsigned number)
 {
     return set_back(world, number, IN_PLACE);
+}
+
+bool world_roll_back(struct world *world, unsigned number)
+{
+    return set_back(world, number, WITHOUT_REBOOT);
 }
 
 bool world_copy_over(struct world *world, unsigned number)

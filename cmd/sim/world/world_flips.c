@@ -14,6 +14,7 @@
 #include "gossip/format/fingerprint.h"
 #include "gossip/format/identity.h"
 #include "gossip/format/wire.h"
+#include "gossip/library/lifecycle.h"
 #include "gossip/retention.h"
 
 enum { EXPLANATION_MAX = 256 };
@@ -150,12 +151,12 @@ static int verify(struct world_node *node)
         virtual_disk_destroy(copy);
         return error;
     }
-    error = gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
-                                                   .store = store,
-                                                   .time = &node->time,
-                                                   .identity = node->identity,
-                                                   .crypto = node->world->crypto},
-                          &gossip);
+    error = lifecycle_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
+                                                      .store = store,
+                                                      .time = &node->time,
+                                                      .identity = node->identity,
+                                                      .crypto = node->world->crypto},
+                             NULL, 0, 0, &gossip);
     if (error < 0) {
         note_fault(node, store->ops->explain(store));
     } else {
@@ -191,12 +192,12 @@ static void rebuild(struct world_node *node)
     if (new == NULL ||
         virtual_disk_open_store(new, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, NULL, 0, &store) < 0)
         abort();
-    error = gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
-                                                   .store = store,
-                                                   .time = &node->time,
-                                                   .identity = node->identity,
-                                                   .crypto = world->crypto},
-                          &gossip);
+    error = lifecycle_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
+                                                      .store = store,
+                                                      .time = &node->time,
+                                                      .identity = node->identity,
+                                                      .crypto = world->crypto},
+                             NULL, 0, 0, &gossip);
     if (error >= 0) {
         struct gossip_floor_recovery floor = {.size = sizeof(floor)};
 

@@ -244,3 +244,21 @@ void batcher_clear(struct batcher *batcher)
     batcher->items = NULL;
     batcher->count = batcher->capacity = batcher->bytes = 0;
 }
+
+void batcher_warn_of_budget(const char *verb, const char *directory)
+{
+    struct text answer = {0};
+
+    if (ask(&(struct ask){.method = "GET",
+                          .path = "/v1/status",
+                          .is_passive = true,
+                          .answer = &answer,
+                          .quiet = true},
+            directory) == EXIT_OK &&
+        answer.data && strstr(answer.data, "\"outruns_budget\":true"))
+        complain("%s: this is more than the budget lets peers take at once, so they get the rest "
+                 "slowly, and later writes of this node wait behind it; watch `gossip peers`, or "
+                 "raise --budget at all nodes",
+                 verb);
+    text_clear(&answer);
+}

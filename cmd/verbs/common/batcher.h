@@ -75,4 +75,8 @@ enum exit_code batcher_send(struct batcher *batcher, const struct batch_row *row
 
 void batcher_clear(struct batcher *batcher);
 
+/* After many writes: warns if the node has outrun its peers. All is written by then, so a node that
+ * cannot say is no failure. */
+void batcher_warn_of_budget(const char *verb, const char *directory);
+
 #endif

@@ -16,6 +16,7 @@ int rebuild_make_node(struct gossip *gossip, uint64_t boot_count, const struct l
     struct gossip_time *time = gossip->options.time;
     struct gossip_node_config config = {
         .options = gossip->options,
+        .twin = gossip->twin.place,
         .lasting = lasting,
         .now_ms = handle_now_ms(gossip),
         .wall_ms = handle_wall_ms(gossip),
@@ -48,10 +49,14 @@ int rebuild_save_start(struct gossip *gossip)
         error = side_file_write(gossip, true);
     if (error >= 0 && effects.record_count > 0)
         error = consumer_note(gossip);
-    if (error >= 0 && effects.record_count > 0)
+    if (error >= 0 && effects.record_count > 0) {
+        side_file_write_twin(gossip, false);
         error = store->ops->save(store, effects.records, effects.record_count);
+    }
     if (error < 0)
         return error;
+    if (effects.record_count > 0)
+        side_file_write_twin(gossip, true);
     gossip->saved = gossip->node->stats;
     gossip->saved_boot = gossip->node->boot.count;
     notices_push_all(gossip, &effects);

@@ -4,6 +4,10 @@
 
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/host.h"
+#include "gossip/publish/epoch.h"
+
+enum { TWIN_RETRY_MS = 60000 };
 
 int side_file_write(struct gossip *gossip, bool is_saved)
 {
@@ -36,4 +40,31 @@ int side_file_write(struct gossip *gossip, bool is_saved)
     gossip->side = side;
     gossip->has_side = true;
     return GOSSIP_OK;
+}
+
+void side_file_write_twin(struct gossip *gossip, bool is_saved)
+{
+    const struct author *own = gossip->node->authors.items[gossip->node->self];
+    struct twin_range range = {is_saved ? own->stored.have : own->saved, own->stored.have};
+    struct own_twin *twin = &gossip->twin;
+    bool had_failed = twin->has_failed;
+
+    if (twin->place == NULL || gossip->is_start_unsaved || !epoch_has_all_events(gossip->node))
+        return;
+    if (had_failed ? gossip->node->now_ms < twin->retry_ms
+                   : memcmp(twin->author, own->stored.id, GOSSIP_ID_SIZE) == 0 &&
+                         twin->range.least == range.least && twin->range.most == range.most)
+        return;
+    twin->retry_ms = gossip->node->now_ms + TWIN_RETRY_MS;
+    memcpy(twin->author, own->stored.id, GOSSIP_ID_SIZE);
+    twin->range = range;
+    twin->has_failed = !twin->place->ops->write(twin->place, &own->stored, range);
+    if (!had_failed && side_file_lacks_twin(gossip))
+        notice_push_kind(gossip, GOSSIP_NOTICE_NO_TWIN);
+}
+
+bool side_file_lacks_twin(const struct gossip *gossip)
+{
+    return gossip->twin.has_failed &&
+           (gossip->options.flags & (GOSSIP_NEVER_RESTORED | GOSSIP_RESTORABLE_START)) == 0;
 }

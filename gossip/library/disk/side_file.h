@@ -7,9 +7,23 @@
 #ifndef GOSSIP_SIDE_FILE_H
 #define GOSSIP_SIDE_FILE_H
 
+#include "gossip/base/twin.h"
 #include "gossip/gossip.h"
 
 /* Call this before a save and after it. It writes only if it must. Errors as of the store. */
 int side_file_write(struct gossip *gossip, bool is_saved);
+
+/* The node's twin, and what was last written to it. */
+struct own_twin {
+    struct twin *place; /* NULL: the store cannot be restored. */
+    uint8_t author[GOSSIP_ID_SIZE];
+    struct twin_range range;
+    bool has_failed;
+    uint64_t retry_ms; /* After a failure. */
+};
+
+/* Call this too before a save, and after it before anybody sees its events. A failure costs an
+ * epoch at most, so it gives only a notice. */
+void side_file_write_twin(struct gossip *gossip, bool is_saved);
 
 #endif

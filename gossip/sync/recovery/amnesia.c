@@ -16,6 +16,7 @@
 #include "gossip/sync/fetch/pull.h"
 #include "gossip/sync/fetch/receive.h"
 #include "gossip/publish/epoch.h"
+#include "gossip/sync/recovery/forgotten.h"
 
 enum {
     /* Questions to one peer. Each of them may be lost on its way. */
@@ -127,11 +128,6 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
         amnesia->has_fingerprint = true;
         amnesia->has_place = is_place;
     }
-    if (strcmp(meta->name, "machine") == 0 && meta->bytes != NULL &&
-        meta->size == GOSSIP_BOOT_ID_SIZE)
-        memcpy(amnesia->reboot.noted, meta->bytes, GOSSIP_BOOT_ID_SIZE);
-    if (strcmp(meta->name, "running") == 0 && meta->bytes == NULL)
-        amnesia->reboot.was_running = meta->number != 0;
     if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL) {
         amnesia->is_backup = meta->number != 0;
         amnesia->is_rebuilt = true;
@@ -148,7 +144,8 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
 int amnesia_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new)
 {
     struct amnesia *amnesia = &node->amnesia;
-    unsigned evidence = amnesia->evidence;
+    unsigned evidence = amnesia->evidence | reboot_start(node, config, is_new);
+    bool is_suspect;
     int error = GOSSIP_OK;
 
     amnesia->known_boot = config->boot_count;
@@ -167,6 +164,8 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
             return error;
         amnesia->must_save = amnesia->must_save || evidence != amnesia->evidence;
     }
+    is_suspect = evidence != amnesia->evidence ||
+                 (config->boot_count == 0 && amnesia->reboot.may_lack_events);
     if (evidence != amnesia->evidence)
         error = node_notice(node, GOSSIP_NOTICE_EVIDENCE, NO_PEER,
                             (struct gossip_dot){node->self, own(node)->stored.have}, evidence);
@@ -184,9 +183,11 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
         amnesia->start = is_new ? START_OVER : START_ALONE;
     else
         amnesia->start = is_new ? START_ANSWERED : START_ASKING;
-    if (error >= 0)
-        error = reboot_start(node, config, is_new);
+    if (is_suspect)
+        forgotten_begin(node);
     /* An offline node saves nothing, so that the next start finds the same evidence. */
+    if (error >= 0 && is_suspect && !config->is_offline)
+        error = forgotten_save(node);
     if (error < 0 || config->is_offline || !amnesia->must_save)
         return error;
     return epoch_save_evidence(node, evidence);

@@ -14,19 +14,31 @@
  * round, our lost events could move to a member that has answered already. */
 enum { ROUND_PATIENCES = 4 };
 
-int reboot_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new)
+unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config *config,
+                      bool is_new)
 {
+    const struct gossip_author_record *own = &node->authors.items[node->self]->stored;
     struct reboot *reboot = &node->amnesia.reboot;
+    struct twin_range range;
 
-    if ((config->options.flags & GOSSIP_RESTORABLE) == 0 || config->is_offline ||
-        MUSEUM(TRUST_REBOOT))
-        return GOSSIP_OK;
-    memcpy(reboot->present, config->options.machine_boot, GOSSIP_BOOT_ID_SIZE);
     reboot->pause_ms = node->options.period_ms;
-    reboot->may_lack_events = memcmp(reboot->noted, reboot->present, GOSSIP_BOOT_ID_SIZE) != 0;
-    if (!reboot->may_lack_events && !config->is_read_only)
-        return epoch_note_running(node);
-    return is_new ? epoch_note_reboot(node) : GOSSIP_OK;
+    if (config->twin == NULL || (node->options.flags & GOSSIP_NEVER_RESTORED) != 0 || is_new ||
+        MUSEUM(TRUST_REBOOT))
+        return 0;
+    reboot->may_lack_events = config->boot_count == 0 || node->lasting.may_lack_events;
+    if (config->boot_count != 0 || !config->twin->ops->read(config->twin, own, &range))
+        return 0;
+    if (own->have < range.least)
+        return GOSSIP_EVIDENCE_SIDE;
+    /* A store that is ahead of its twin has run elsewhere, and may have been restored there. */
+    reboot->may_lack_events =
+        own->have > range.most || (node->options.flags & GOSSIP_RESTORABLE_START) != 0;
+    return 0;
+}
+
+void reboot_remember(struct gossip_node *node)
+{
+    node->lasting.may_lack_events = node->amnesia.reboot.may_lack_events;
 }
 
 /* A member that has left may still pass events on. */
@@ -113,8 +125,8 @@ bool reboot_receive(struct gossip_node *node, uint32_t number, const struct wire
 
 static bool is_asking(const struct gossip_node *node)
 {
-    return node->amnesia.reboot.may_lack_events && !node->amnesia.reboot.was_running &&
-           node->amnesia.evidence == 0 && !node_saves_nothing(node);
+    return node->amnesia.reboot.may_lack_events && node->amnesia.evidence == 0 &&
+           !node_saves_nothing(node);
 }
 
 int reboot_time(struct gossip_node *node)
@@ -137,9 +149,8 @@ int reboot_time(struct gossip_node *node)
     }
     while (vouched < node->peers.count && has_vouched(node, node->peers.items[vouched]))
         vouched++;
-    if (vouched == node->peers.count)
-        return epoch_note_reboot(node);
-    return reboot->due_ms <= node->now_ms ? ask(node) : GOSSIP_OK;
+    reboot->may_lack_events = vouched < node->peers.count;
+    return reboot->may_lack_events && reboot->due_ms <= node->now_ms ? ask(node) : GOSSIP_OK;
 }
 
 uint64_t reboot_deadline(const struct gossip_node *node)

@@ -1,0 +1,166 @@
+#!/usr/bin/env python3
+"""With the defaults, no restore, renewal or stop takes back a confirmed write in silence.
+
+usage: cli_restores.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import glob
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import unittest
+
+from cli_retention import PATIENTLY, RetentionFixture
+from fixture import NO, OK, in_namespaces
+from set_back import put_back
+
+
+class RestoresTest(RetentionFixture):
+    def twins(self, name):
+        key = self.one(name, "status")["key"]
+        return glob.glob(f"/dev/shm/gossip-{os.geteuid()}-{key[:16]}-*")
+
+    def reboot(self, node):
+        (twin,) = self.twins(os.path.basename(node.directory))
+        node.end()
+        os.unlink(twin)
+
+    def snapshot(self, name):
+        return {path.name: path.read_bytes() for path in pathlib.Path(self.path(name)).iterdir() if path.is_file()}
+
+    def test_kill_in_a_partition_keeps_the_name(self):
+        a, b = self.pair()
+        b.end()
+        for seq in 2, 3:
+            a.end(signal.SIGKILL)
+            a = self.up("a")
+            self.assertEqual(self.do("a", "publish", "x"), f"a:{seq}\n")
+
+    def test_reboot_names_the_silent_member(self):
+        a, b = self.pair()
+        b.end()
+        self.reboot(a)
+        a = self.up("a")
+        self.assertRegex(self.do("a", "publish", "x"), r"^a#\w+:2\n")
+        self.assertRegex(a.wait_line("event=new-epoch"), "node=b .*reason=.a reboot")
+        self.assertEqual(len(self.twins("a")), 1)
+
+    def test_reboot_among_all_members_keeps_the_name(self):
+        a, b = self.pair()
+        self.reboot(a)
+        self.up("a", "--alone-after", "1m", "--period", "5s", join=b)
+        self.assertEqual(self.do("a", "publish", "x"), "a:2\n")
+
+    def test_opting_out(self):
+        a, b = self.pair("--restorable=no")
+        b.end()
+        self.reboot(a)
+        self.up("a", "--restorable=no")
+        self.assertFalse(self.one("a", "status")["restorable"])
+        self.assertEqual(self.do("a", "publish", "x"), "a:2\n")
+
+    def roll_back(self):
+        """b has the write of a that a has forgotten. Neither runs."""
+        a, b = self.pair()
+        a.end()
+        files = self.snapshot("a")
+        a = self.up("a", join=b)
+        self.do("a", "put", "confirmed", "yes", "--received-by", "1", *PATIENTLY)
+        b.end()
+        a.end()
+        put_back(self.path("a"), files)
+
+    def test_rollback_without_a_reboot(self):
+        self.roll_back()
+        a = self.up("a")
+        self.assertRegex(self.do("a", "put", "later", "yes"), r"^a#\w+:2\n")
+        self.assertIn("the store was restored", a.wait_line("event=new-epoch"))
+        self.up("b", join=a)
+        self.do("a", "wait", "in-step", "--all", *PATIENTLY)
+        self.assertEqual(self.do("a", "get", "confirmed"), self.do("b", "get", "later"))
+
+    def test_renewal_waits_for_the_member(self):
+        self.roll_back()
+        refused = self.call("a", "renew", "node")
+        self.assertEqual(refused.code, NO, refused)
+        self.assertRegex(refused.err, "(?s)may hold some: b\n.*wait in-step --all.*--yes")
+        a = self.up("a")
+        self.up("b", join=a)
+        self.do("a", "wait", "in-step", "--all", *PATIENTLY)
+        self.do("a", "stop")
+        a.end()
+        self.check(self.call("a", "renew", "node"), OK)
+        self.assertEqual(self.do("a", "get", "confirmed").strip(), "yes")
+
+    def test_renewal_after_a_reboot_goes_on_with_yes(self):
+        a, _ = self.pair()
+        self.reboot(a)
+        self.assertEqual(self.call("a", "renew", "node").code, NO)
+        self.assertIn("may hold some: b", self.call("a", "renew", "node", "--yes").err)
+        self.up("a")
+        self.assertRegex(self.do("a", "publish", "x"), r"^a#\w+:2\n")
+
+    def test_once_outlives_renewals(self):
+        for _ in range(3):
+            a = self.up("a")
+            self.do("a", "publish", "--once", "payment", "pay 100")
+            self.assertEqual(self.do("a", "log").count("pay 100"), 1)
+            a.end()
+            self.do("a", "renew", "node")
+
+    def test_stop_counts_the_only_copies(self):
+        a, b = self.pair()
+        b.end()
+        self.write("a", 3)
+        stopped = self.call("a", "stop", "--json")
+        self.assertEqual(json.loads(stopped.out), {"stopping": True, "only_copies": 3})
+        self.assertIn("3 acknowledged events are only on this disk", stopped.err)
+        self.assertIn("count=3", a.wait_line("event=only-copies"))
+
+    def test_stop_lets_the_peers_fetch(self):
+        self.pair()
+        self.write("a", 200, 1000)
+        self.check(self.call("a", "stop"), OK, b"stopping\n")
+        self.assertEqual(self.one("b", "clock")["clock"], {"a": 201})
+
+    def test_lone_node_stops_in_silence(self):
+        self.up("a")
+        self.write("a", 3)
+        self.check(self.call("a", "stop"), OK, b"stopping\n")
+
+    def test_lines_that_outrun_the_budget(self):
+        self.pair("--budget", "bytes=100000")
+        self.check(self.call("a", "publish", "--lines", stdin=b"x\n"), OK)
+        self.assertIn("more than the budget", self.call("a", "publish", "--lines", stdin=(b"x" * 10000 + b"\n") * 500).err)
+
+    def test_copy_opens_an_epoch_and_the_original_none(self):
+        a, b = self.pair()
+        b.end()
+        a.end()
+        shutil.copytree(self.path("a"), self.path("copy"), ignore=shutil.ignore_patterns("*.sock"))
+        copy = self.up("copy")
+        self.assertRegex(self.do("copy", "publish", "x"), r"^a#\w+:2\n")
+        copy.end()
+        self.up("a")
+        self.assertEqual(self.do("a", "publish", "x"), "a:2\n")
+
+    @in_namespaces("-m")
+    def test_twin_that_cannot_be_written(self):
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "ro", "shm", "/dev/shm"], check=True)
+        a = self.up("a")
+        self.do("a", "publish", "x")
+        self.assertIn("no member is known", a.wait_line("event=new-epoch"))
+        self.assertIn("tmpfs", a.wait_line("event=no-twin"))
+        self.assertIn("cannot keep its twin", self.do("a", "status"))
+        a.end()
+        self.up("a", "--restorable=no")
+        self.do("a", "publish", "x")
+        self.assertNotIn("twin", self.do("a", "status"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], "-v", *(part for name in sys.argv[2:] for part in ("-k", name))])
