@@ -108,10 +108,11 @@ enum gossip_limit {
     GOSSIP_HELLO_MAX_MS = 60000,   /* Longest time between hellos to a silent address. */
     GOSSIP_TOKEN_SLOT_MS = 60000,  /* A token is good in the slot it was made and the next. */
     GOSSIP_ALONE_AFTER_MS = 10000, /* How long a start waits for answers of peers. */
-    GOSSIP_HLC_AHEAD_MS = 500,     /* How far a stamp from the future may move our clock ahead. */
-    GOSSIP_AHEAD_TOLD_MS = 10000,  /* A node reports when its own stamps are this far ahead. */
-    GOSSIP_PROMISE_MS = 1000,      /* How long we ask no other peer for what one says it has. */
-    GOSSIP_PROMISES_MAX = 20, /* How often bytes prolong that before they prove to be events. */
+    GOSSIP_READ_WAIT_MS = 2000, /* How long after a restart reads wait for the node to catch up. */
+    GOSSIP_HLC_AHEAD_MS = 500,  /* How far a stamp from the future may move our clock ahead. */
+    GOSSIP_AHEAD_TOLD_MS = 10000, /* A node reports when its own stamps are this far ahead. */
+    GOSSIP_PROMISE_MS = 1000,     /* How long we ask no other peer for what one says it has. */
+    GOSSIP_PROMISES_MAX = 20,     /* How often bytes prolong that before they prove to be events. */
     GOSSIP_FANOUT_MAX = 3,
 
     GOSSIP_ONCE_MAX = 64, /* Bytes of the key of an event that is written once. */

@@ -21,7 +21,8 @@ struct gossip_reader;
 /* Opens a reader. after is a cursor or a token, "now", or NULL for the first event ever written. It
  * skips what after covers, also events that arrive later. An author's events come again only if
  * after means others than this node's, or covers own events that it has lost; those of former
- * authors also if after is short (c2) and builds on events that this node lacks. *ret_reader is the
+ * authors also if after is short (c2) and builds on events that this node lacks. At a node that
+ * lacks values, "now" is when it has them, but own events count from this call. *ret_reader is the
  * caller's to close. INVALID, FOREIGN (another cluster or a newer version), OBSERVER, IO, DAMAGED,
  * NOMEM. */
 int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_reader **ret_reader);
@@ -57,7 +58,8 @@ const char *gossip_reader_id(const struct gossip_reader *reader);
 /* The key of that event, lent likewise. NULL: it has none. */
 const char *gossip_reader_key(const struct gossip_reader *reader);
 
-/* The cursor of all that was shown, lent until the next call on the reader. Never NULL. */
+/* The cursor of all that was shown, lent until the next call on the reader. Never NULL. It is "now"
+ * while the reader waits for that moment. */
 const char *gossip_reader_cursor(struct gossip_reader *reader);
 
 /* Closes it. This is the only call that is allowed after gossip_destroy(). NULL is allowed. */

@@ -39,7 +39,7 @@ uint32_t gossip_generation(const struct gossip *gossip);
  * It goes on as a new author. After a crash in between, repeat the call.
  *
  * Events of the old key that only other nodes have would be lost. So after a reboot or a restore,
- * the node must first have been in step with each member. SET_BACK (it has not, or it has yet to
+ * the node must first have been in step with all members. SET_BACK (it has not, or it has yet to
  * write some events again), RENEWED (cluster is not current),
  * FOREIGN, LEFT, OBSERVER, FULL, and the errors of gossip_run().
  */

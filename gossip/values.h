@@ -48,11 +48,11 @@ int gossip_resume(struct gossip *gossip, const char *cursor);
  * condition is no lock: two nodes can both succeed, and the key then has a conflict.
  *
  * A new or restarted node may lack values that its peers have. A conditional write then waits for
- * them, and so do the later publications of its client, and those of its key. The result is
- * NOT_FOUND when timeout_ms is over, or, without one, when nothing has arrived for a minute. While
- * a node that has just started waits for its first peer, timeout_ms runs only with complete or
- * GOSSIP_NEVER. A node that no peer has answered for options.alone_after_ms judges by what it has,
- * with GOSSIP_NOTICE_INCOMPLETE if it lacks values.
+ * them, and so does a delete without context and seen. Later publications of their client, and
+ * those of their key, wait behind them. The result is NOT_FOUND when timeout_ms is over, or,
+ * without one, when nothing has arrived for a minute. While a restarted node waits for its first
+ * peer, timeout_ms runs only with complete or GOSSIP_NEVER. If no peer has answered it for
+ * options.alone_after_ms, it goes by what it has.
  */
 enum gossip_condition {
     GOSSIP_ALWAYS,
@@ -90,14 +90,15 @@ struct gossip_publication {
     /* Unless 0: the result comes only when so many other members have confirmed that they saved the
      * event, as gossip_received_by() counts them. Results of later publications may overtake it. */
     uint64_t received_by;
-    /* How long it waits for them after the commit; 0: 10 s. It also limits the wait of a condition
-     * for the node's values. At most a day. */
+    /* How long it waits for them after the commit; 0: 10 s. It also limits a wait for the node's
+     * values. At most a day. */
     uint64_t timeout_ms;
     /* An enum gossip_condition. If it does not hold, nothing is written, and the result is STALE.
      * It goes with neither seen nor fails_over. A repeated once succeeds whatever the condition. */
     uint64_t condition;
     /* Unless 0, the condition is never judged while the node lacks its values. A restarted
-     * node that hears no peer counts as having them after alone_after_ms. It needs a condition. */
+     * node that hears no peer counts as having them after alone_after_ms. It needs a condition, or
+     * such a delete. */
     uint64_t complete;
     /* Any number for the thread or request that asks. While a condition waits for the node's
      * values, the publications of other clients pass it, unless they have its key. So do their
@@ -113,8 +114,8 @@ struct gossip_publication {
  * or a newer version), and the errors of gossip_publish_once().
  *
  * The result can have four more errors, after which there is no event. NOT_FOUND: seen or context
- * names an event that is not here yet, or the node lacks the values for a condition; try again
- * later. INDEXING: try again later. STALE: the condition does not hold, or more than
+ * names an event that is not here yet, or the node lacks the values for a condition or a delete;
+ * try again later. INDEXING: try again later. STALE: the condition does not hold, or more than
  * GOSSIP_BESIDE_MAX writes of the key are unknown to the writer; read again. INVALID: the context
  * belongs to another key.
  *
@@ -126,11 +127,27 @@ struct gossip_publication {
 int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *publication,
                         uint64_t *ret_ticket);
 
-/* Takes a conditional publication back if it still waits while the node lacks its values. Its
+/* Takes a condition or a delete back if it still waits while the node lacks its values. Its
  * result is then NOT_FOUND, and is there at once. Returns whether it did that. Cannot fail. */
 bool gossip_withdraw(struct gossip *gossip, uint64_t ticket);
 
 /* ---- Reading. ---- */
+
+/* What a program is about to do with values. */
+enum gossip_use {
+    GOSSIP_USE_READ = 1,
+    GOSSIP_USE_ACT, /* It writes, or does something else, that depends on what it reads. */
+};
+
+/* Whether the node has the values for that, by the table in docs/explanation/values.md. INDEXING:
+ * not yet, so call gossip_run() and ask again. NOT_FOUND: not yet, and you have waited for a minute
+ * in which nothing has arrived. LEFT, EVICTED: never again. INVALID (use). */
+int gossip_values_ready(struct gossip *gossip, enum gossip_use use, uint64_t waited_ms);
+
+/* Tells a node that has never had its cluster's values that there is nobody to wait for: what it
+ * has is all. Returns 1, or 0 if it has had them. EXISTS (a peer that has more answers), FULL, IO.
+ */
+int gossip_bootstrap(struct gossip *gossip);
 
 /* Which keys to show. */
 enum gossip_match {
@@ -145,6 +162,8 @@ struct gossip_query {
     enum gossip_match match;
     bool with_deletes; /* Also show the deletes that nothing replaces. */
     const char *after; /* With a prefix: only keys after this one, for the next page. */
+    /* Unless 0: show what the node has, also if it has never had its values, or is out. */
+    uint64_t partial;
 };
 
 /* One value of a key. Its pointers are lent until the next gossip_values_next(). */
@@ -165,8 +184,9 @@ struct gossip_value {
 struct gossip_values;
 
 /* Opens the values that query asks for. *ret_values is the caller's to close, before
- * gossip_destroy(). INVALID (query; or the store has no table), INDEXING (call gossip_run() and try
- * again), OBSERVER, IO, DAMAGED, NOMEM. */
+ * gossip_destroy(). INVALID (query; or the store has no table), INDEXING (the node indexes its
+ * keys, or has never had its cluster's values: call gossip_run() and try again), LEFT, EVICTED,
+ * OBSERVER, IO, DAMAGED, NOMEM. */
 int gossip_values_open(struct gossip *gossip, const struct gossip_query *query,
                        struct gossip_values **ret_values);
 
@@ -192,6 +212,10 @@ struct gossip_history;
  * as of gossip_values_open(). */
 int gossip_history_open(struct gossip *gossip, const char *key,
                         struct gossip_history **ret_history);
+
+/* The same for the key of query, and with its field partial. */
+int gossip_history_open_with(struct gossip *gossip, const struct gossip_query *query,
+                             struct gossip_history **ret_history);
 
 /* Shows the next write, which is lent until the next call. Returns 1, or 0 at the end. The write
  * that was delivered last comes first. Of pruned writes only the values as of the floor are left,

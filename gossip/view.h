@@ -40,8 +40,8 @@ struct gossip_change {
     /* CURRENT: to go on later from your copy as it is now. Save both together; or forget the cursor
      * before you apply the next KEY, which a restore of the node could take back. */
     const char *cursor;
-    /* CURRENT: the node had its values, so you can serve the copy. Else it is new or has just
-     * started, and keys may be missing or old. Another CURRENT comes when this changes. */
+    /* CURRENT: the node had its values, so you can serve the copy. Else it is catching
+     * up, and keys may be missing or old. Another CURRENT comes when this changes. */
     bool is_complete;
 };
 
@@ -63,11 +63,14 @@ void gossip_view_skip_renewals(struct gossip_view *view);
  * the view has begun, or the node has no transport. */
 int gossip_view_only_alive(struct gossip_view *view);
 
+/* Lets the view show what the node has at once, also if it lacks values or is out. */
+void gossip_view_partial(struct gossip_view *view);
+
 /* Shows the next change. Returns 1, or 0 if there is none until the next gossip_run(); also while
- * the node cannot read values yet, and for up to 3 s while a new node fetches them. If you read
- * until 0 without running the node in between, the last change is CURRENT, so you never serve half
- * a copy. If you stop earlier, collect changes aside until CURRENT. INVALID (size), IO, DAMAGED,
- * NOMEM; then the next call tries again. */
+ * the node cannot read values yet, and before the first change, until gossip_values_ready() allows
+ * reading. If you read until 0 without running the node in between, the last change is CURRENT, so
+ * you never serve half a copy. If you stop earlier, collect changes aside until CURRENT. INVALID
+ * (size), LEFT, EVICTED, IO, DAMAGED, NOMEM; then the next call tries again. */
 int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change);
 
 /* Whether your copy has the effect of a write, such as the dot of your own result: that value, or

@@ -199,10 +199,10 @@ static const struct row rows[] = {
      .cause = "the store was restored or copied, and the node has not caught up yet",
      .step = "run `gossip wait caught-up{dir}`"},
     {PROBLEM_NO_VALUES, "no-values", lacks_values,
-     .cause = "the node is fetching its values, so keys may seem empty",
+     .cause = "the node lacks its values, so reads wait or may be old",
      .step = "run `gossip wait caught-up{dir}`; if this lasts, start a member that has all values, "
-             "name one in --join, or `gossip remove` those that are gone; if none is left, start "
-             "it without --join"},
+             "name one in --join, or `gossip remove` those that are gone; if none is left, run "
+             "`gossip bootstrap{dir}`"},
 
     {WARNING_DIRECTORY, "directory-gone", .explain = cause_of_lost_directory},
     {WARNING_HIDDEN_WRITES, "writes-wait", .explain = cause_of_hidden_writes},

@@ -79,7 +79,7 @@ int stolen_add_last(const struct subject *subject, const uint8_t key[GOSSIP_KEY_
 static int add_change(const struct subject *subject, const char *key,
                       const struct gossip_vclock *kept, bool plain, struct text *text)
 {
-    struct gossip_query query = {.size = sizeof(query), .key = key};
+    struct gossip_query query = {.size = sizeof(query), .key = key, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values = NULL;
     int result = gossip_values_open(subject->gossip, &query, &values);

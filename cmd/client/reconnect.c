@@ -13,7 +13,7 @@ bool reconnect_outlasts(struct reconnect *reconnect, const char *path, int statu
         complain("the node on %s is busy or stopping; this tries again", path);
     reconnect->has_told |= status == 503;
     if (status != 401 || !reconnect->has_begun)
-        return status == 503;
+        return status == 503 || status == 504; /* The latter: it still lacks its values. */
     if (reconnect->refused_ms == 0)
         reconnect->refused_ms = now_ms();
     return now_ms() < reconnect->refused_ms + TOKEN_PATIENCE_MS;

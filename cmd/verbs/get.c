@@ -211,8 +211,8 @@ static const struct command_option get_options[] = {
      .text = "print the value that this event has put, also an old one; --history shows the names"},
     ASK_BACKUP_OPTION(struct get_options),
     ASK_COMPLETE_OPTION(struct get_options),
-    KEYED_TIMEOUT_OPTION(struct get_options,
-                         "the node indexes its keys, or lacks its values for --complete"),
+    ASK_PARTIAL_OPTION(struct get_options),
+    KEYED_TIMEOUT_OPTION(struct get_options),
     {.name = NULL},
 };
 

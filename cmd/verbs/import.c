@@ -404,6 +404,14 @@ static enum exit_code import(struct source *source, struct files *files, bool js
                  files->store->ops->explain(files->store));
         return exit_for(error);
     }
+    /* After a whole export, a new node has its cluster's values. */
+    if (source->floor.has_all_authors && imported.waiting == 0 && imported.refused == 0 &&
+        (error = gossip_bootstrap(files->gossip)) < 0) {
+        complain("import: the events are saved, but not that the node has all values: %s; repeat "
+                 "the command",
+                 gossip_strerror(error));
+        return exit_for(error);
+    }
     code = tell(source, &archive, &imported, json);
     if (code == EXIT_OK && imported.waiting > 0)
         return complain_of_waiting(source, files->gossip, imported.waiting);
@@ -490,8 +498,9 @@ const struct command command_import = {
     .notes = "Exits with 1 if events were left out because their causes are not here.\n"
              "If this node lacks events that were pruned before the export, it takes the\n"
              "file's floor with its values, and so prunes the same events.\n"
-             "It names each eviction, removal and renewal that it brings. On a terminal it asks\n"
-             "first if a key that is out or replaced has signed one.\n",
+             "It names each eviction, removal and renewal that it brings. If a key that is out or\n"
+             "replaced has signed one, it asks first, or needs --yes.\n"
+             "After an export of all authors, a new node counts as having its cluster's values.\n",
     .json =
         "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"signer\":\"n1\",\"new\":12, "
         "\"waiting\":0,\"refused\":0}, the last three not of --check; with a signer also "

@@ -41,8 +41,8 @@ static const struct command_option keys_options[] = {
      OPTION_FLAG(struct keys_options, conflicts),
      .text = "only keys with several values"},
     ASK_COMPLETE_OPTION(struct keys_options),
-    KEYED_TIMEOUT_OPTION(struct keys_options,
-                         "the node indexes its keys, or lacks its values for --complete"),
+    ASK_PARTIAL_OPTION(struct keys_options),
+    KEYED_TIMEOUT_OPTION(struct keys_options),
     {.name = NULL},
 };
 
@@ -53,7 +53,7 @@ const struct command command_keys = {
     .takes_text = true,
     .summary = "list the keys that have a value",
     .usage = "[--dir D] [--limit N] [--after KEY] [--conflicts] [--timeout TIME]\n"
-             "                   [--complete] [--json] [PREFIX]",
+             "                   [--complete | --partial] [--json] [PREFIX]",
     .text =
         "Lists the keys that begin with PREFIX and have a value, sorted byte by byte. Works on a\n"
         "running and on a stopped node. For the node's public key, see `gossip key`.\n",

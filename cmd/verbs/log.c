@@ -163,7 +163,7 @@ static const struct command_option log_options[] = {
      OPTION_BY(export_read_option, struct request, format),
      .text = "print a table with a row for each event"},
     ASK_COMPLETE_OPTION(struct request),
-    KEYED_TIMEOUT_OPTION(struct request, "the node lacks its values for --complete"),
+    KEYED_TIMEOUT_OPTION(struct request),
     {.name = NULL},
 };
 

@@ -32,6 +32,11 @@ static void read_once(struct command_line *line, void *field)
     option_read_text(line, field);
 }
 
+static bool is_plain_delete(const struct writing *writing)
+{
+    return strcmp(writing->question.method, "DELETE") == 0 && !writing->context && !writing->seen;
+}
+
 static enum exit_code write_key(const struct writing *writing, const char *key)
 {
     struct ask question = writing->question;
@@ -53,8 +58,7 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     question.seen = seen.data;
     question.plain = !writing->line->json;
     question.writes = true;
-    question.is_conditional = writing->if_match || writing->if_absent;
-    question.has_limit = command_line_has(writing->line, "timeout");
+    question.is_conditional = writing->if_match || writing->if_absent || is_plain_delete(writing);
     question.unsure = writing->once ? "the key may or may not be changed: repeat the same call"
                                     : "the key may or may not be changed: look with `gossip get`";
     ask_add(&question, "key", key);
@@ -78,7 +82,7 @@ static bool check_condition(const struct writing *writing)
     struct command_line *line = writing->line;
 
     if (!writing->if_match && !writing->if_absent) {
-        if (writing->question.wants_complete)
+        if (writing->question.wants_complete && !is_plain_delete(writing))
             command_line_refuse(line, "--complete is for a write with --if-match or --if-absent");
         return !line->ended;
     }
@@ -145,7 +149,7 @@ static enum exit_code run_delete(struct command_line *line)
     return delete_prefix(line,
                          &(struct prefix_deletion){.prefix = writing.prefix,
                                                    .retry_ms = writing.question.retry_ms,
-                                                   .has_limit = command_line_has(line, "timeout"),
+                                                   .has_limit = writing.question.has_limit,
                                                    .received_by = writing.question.received_by,
                                                    .fails_over = writing.fails_over,
                                                    .only_checks = writing.only_checks});
@@ -156,8 +160,8 @@ static enum exit_code run_delete(struct command_line *line)
     {.name = "if-match", OPTION_TEXT(struct writing, if_match), .value = "C", \
      .text = "write only if the key still has the context C at this node, else exit with 5"}, \
     {.name = "complete", OPTION_FLAG(struct writing, question.wants_complete), \
-     .text = "never judge the condition while the node lacks its values; a restarted node that " \
-             "hears nobody counts as having them after --alone-after, so `gossip wait caught-up` first"}, \
+     .text = "let --timeout also run while a restarted node waits for its first peer, and wait for the " \
+             "values also at a full store"}, \
     {.name = "context", OPTION_TEXT(struct writing, context), .value = "C", \
      .text = "replace only the values that `gossip get` showed with this context; @FILE reads it " \
              "from a file"}, \
@@ -172,7 +176,7 @@ static enum exit_code run_delete(struct command_line *line)
     {.name = "timeout", .value = "TIME", ASK_TIMEOUT(struct writing), \
      .text = "how long to wait while events of the context or cursor are not here, the node " \
              "indexes its keys, or fewer than K members have it (default 10s); and while it lacks " \
-             "the values for a condition (default: as long as they keep coming)"}
+             "the values for a condition or a delete (default: as long as they keep coming)"}
 /* clang-format on */
 
 static const struct command_option put_options[] = {

@@ -249,7 +249,8 @@ static bool read_options(struct resolving *resolving)
 
 static enum exit_code run_resolve(struct command_line *line)
 {
-    struct resolving resolving = {.line = line, .question = {.retry_ms = ASK_RETRY_MS}};
+    struct resolving resolving = {.line = line,
+                                  .question = {.retry_ms = ASK_RETRY_MS, .wants_complete = true}};
     enum exit_code code;
 
     if (!read_options(&resolving))
@@ -281,7 +282,7 @@ static const struct command_option resolve_options[] = {
      OPTION_FLAG(struct resolving, with_base),
      .text = "merge two values at a time, with their common ancestor as a file between them; "
              "implied for diff3"},
-    KEYED_TIMEOUT_OPTION(struct resolving, "the node indexes its keys"),
+    KEYED_TIMEOUT_OPTION(struct resolving),
     {.name = NULL},
 };
 

@@ -7,6 +7,7 @@
 #include "cmd/base/input.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/verbs/common/recover_files.h"
+#include "cmd/verbs/parts/kept_members.h"
 #include "cmd/verbs/verify.h"
 #include "gossip/format/identity.h"
 #include "store/base/lock.h"
@@ -92,15 +93,20 @@ static enum exit_code tell(const struct command_line *line, const char *stamp, b
     return output_print(&text);
 }
 
-static enum exit_code restore(const struct command_line *line, const struct directory *directory,
-                              const char *backup)
-{
+struct restored {
     char stamp[ASIDE_STAMP_SIZE];
+    bool had_store;
+    bool has_written;
+    struct kept_members members;
+};
+
+static enum exit_code restore(const struct command_line *line, const struct directory *directory,
+                              const char *backup, struct restored *ret_restored)
+{
+    char *stamp = ret_restored->stamp;
     struct gossip_identity *own = NULL;
     struct files files = {0};
     bool is_pending = false;
-    bool had_store = false;
-    bool has_written = false;
     enum exit_code code = aside_is_pending(directory, &is_pending);
 
     if (code == EXIT_OK && is_pending)
@@ -111,11 +117,15 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     if (code == EXIT_OK)
         code = directory_key(directory, &own);
     if (code == EXIT_OK)
-        code = directory_has(directory, DIRECTORY_STORE, &had_store);
+        code = directory_has(directory, DIRECTORY_STORE, &ret_restored->had_store);
+    if (code == EXIT_OK && ret_restored->had_store) {
+        kept_members_read(directory, &ret_restored->members);
+        code = aside_clean(directory);
+    }
     if (code == EXIT_OK)
         code = files_open_copy(directory, ASIDE_BUILDING, backup, &files);
     if (code == EXIT_OK)
-        code = check(line, own, input_name(backup), &files, &has_written);
+        code = check(line, own, input_name(backup), &files, &ret_restored->has_written);
     files_close(&files);
     gossip_identity_destroy(own);
     if (code == EXIT_OK)
@@ -124,13 +134,14 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     if (code == EXIT_OK && (code = aside_switch(directory, stamp)) != EXIT_OK)
         return code;
     aside_clean(directory);
-    return code == EXIT_OK ? tell(line, had_store ? stamp : NULL, has_written) : code;
+    return code;
 }
 
 static enum exit_code run(struct command_line *line)
 {
     struct directory directory;
     struct complaint complaint;
+    struct restored restored = {0};
     bool has_key = false;
     enum exit_code code;
     int lock;
@@ -148,9 +159,14 @@ static enum exit_code run(struct command_line *line)
     if (code == EXIT_OK)
         code = aside_lock(&directory, &lock);
     if (code == EXIT_OK) {
-        code = restore(line, &directory, line->arguments[0]);
+        code = restore(line, &directory, line->arguments[0], &restored);
         lock_release(lock);
     }
+    if (code == EXIT_OK)
+        code = kept_members_give(&directory, &restored.members);
+    if (code == EXIT_OK)
+        code = tell(line, restored.had_store ? restored.stamp : NULL, restored.has_written);
+    kept_members_clear(&restored.members);
     directory_close(&directory);
     return code;
 }
@@ -167,6 +183,7 @@ const struct command command_restore = {
         "Checks that FILE is a sound backup of this node, and only then makes it the node's "
         "store.\n"
         "It needs room for FILE beside the old files, which are kept with a date in their names.\n"
+        "The node goes on knowing the members that have joined since the backup.\n"
         "At its next start the node fetches later events from other nodes, its own too, and goes\n"
         "on in a new epoch. If FILE is from before the node's first write, restore advises you to\n"
         "wait for a peer before you write, and its JSON has names_may_repeat.\n",

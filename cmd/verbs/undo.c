@@ -382,7 +382,7 @@ static enum exit_code run(struct command_line *line)
         return line->code;
     undoing.json = line->json;
     undoing.range = line->arguments[0];
-    undoing.question.has_limit = command_line_has(line, "timeout");
+    undoing.question.wants_complete |= undoing.writes;
     ask_add(&undoing.question, "range", undoing.range);
     ask_add(&undoing.question, "key", undoing.prefix);
     ask_add_number(&undoing.question, "brief", undoing.writes);
@@ -404,8 +404,8 @@ static const struct command_option options[] = {
      OPTION_FLAG(struct undoing, writes),
      .text = "make a new plan, and carry it out"},
     ASK_COMPLETE_OPTION(struct undoing),
-    KEYED_TIMEOUT_OPTION(struct undoing,
-                         "the node indexes its keys, or lacks its values for --complete"),
+    ASK_PARTIAL_OPTION(struct undoing),
+    KEYED_TIMEOUT_OPTION(struct undoing),
     {.name = NULL},
 };
 

@@ -117,6 +117,9 @@ static bool read_options(struct command_line *line, struct viewing *viewing)
                             program->words ? "a command" : "--reconnect");
     else if (!program->words && (program->pause_ms > 0 || program->tries > 0))
         command_line_refuse(line, "--pause and --tries are for a command: add PREFIX -- COMMAND");
+    else if (program->words && viewing->question.is_partial)
+        command_line_refuse(
+            line, "a command runs only once the node has its values: leave out --partial");
     else if (program->words && viewing->file)
         command_line_refuse(line, "a command gets all values each time: leave out --cursor");
     return command_line_check_arguments(line, 0, 1) &&
@@ -165,6 +168,7 @@ static const struct command_option options[] = {
     {.name = "complete",
      OPTION_FLAG(struct viewing, wants_complete),
      .text = "print current only when the node has its values, and wait for that"},
+    ASK_PARTIAL_OPTION(struct viewing),
     {.name = "alive",
      OPTION_FLAG(struct viewing, only_alive),
      .text = "leave out the values whose writer's node is down; needs a running node, and "
@@ -184,7 +188,7 @@ static const struct command_option options[] = {
      .value = "N",
      .text = "exit with 1 if COMMAND has failed N times in a row (never)"},
     ASK_BACKUP_OPTION(struct viewing),
-    KEYED_TIMEOUT_OPTION(struct viewing, "the node indexes its keys"),
+    KEYED_TIMEOUT_OPTION(struct viewing),
     {.name = NULL},
 };
 
@@ -196,7 +200,8 @@ const struct command command_view = {
     .takes_program = true,
     .summary = "print the values under a prefix, and follow their changes",
     .usage = "[--dir D] [--follow [--reconnect]] [--cursor FILE] [--timeout TIME]\n"
-             "                   [--json] [--complete] [--no-renewals] [--unsorted] [--clock]\n"
+             "                   [--json] [--complete | --partial] [--no-renewals] [--unsorted] "
+             "[--clock]\n"
              "                   [--alive] [--backup FILE] [--pause TIME] [--tries N]\n"
              "                   [PREFIX [-- COMMAND [ARGUMENT]...]]",
     .text =

@@ -61,7 +61,10 @@ static const struct command_option watch_options[] = {
      .value = "WHERE",
      .offers = OFFER_DOT,
      .text = "start after a cursor (from --json, or from `gossip clock --token`), after an event, "
-             "or with what comes from now on: now"},
+             "or with what comes from now on: now. For that, the node first catches up"},
+    {.name = "partial",
+     OPTION_FLAG(struct watch, is_partial),
+     .text = "with --after now: begin at once, although older events may still come"},
     {.name = "count", OPTION_COUNT(struct watch, left), .value = "N", .text = "end after N events"},
     {.name = "cursor",
      OPTION_TEXT(struct watch, file),
@@ -103,7 +106,7 @@ const struct command command_watch = {
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"
              "                    [--key PREFIX] [--all] [--strict] [--reconnect] [--json]\n"
-             "                    [--former | --short]\n"
+             "                    [--partial] [--former | --short]\n"
              "                    [[--pause TIME] [--tries N] -- COMMAND [ARGUMENT]...]",
     .text =
         "Shows events in the order in which this node delivered them, from the first one that it\n"

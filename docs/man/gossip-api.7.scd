@@ -145,6 +145,9 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *POST /v1/admit*
 	Admits the refused node with this *key*. The body is the cluster's secret key, or empty if the node has the right to admit.
 
+*POST /v1/bootstrap*
+	As *gossip bootstrap*.
+
 *POST /v1/take-floor*
 	Takes the floor of the member *name*, although the node ignores it.
 

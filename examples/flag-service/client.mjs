@@ -66,7 +66,7 @@ export function connect(url, token, { silenceMs = SILENCE_MS } = {}) {
     let cursor = "", clock = null, hasTold = false;
 
     async function follow() {
-      const answer = await send("GET", "view", { prefix, after: cursor, clock: 1, complete: 1 });
+      const answer = await send("GET", "view", { prefix, after: cursor, clock: 1 });
       if (answer.statusCode !== 200) throw refusal(answer, await read(answer));
       let rest = "", round = [];
       for await (const text of answer.setEncoding("utf8")) {

@@ -41,7 +41,7 @@ const char *gossip_strerror(int error)
     case GOSSIP_ERR_OBSERVER:
         return "its store keeps no events: this node observes, and publishes none";
     case GOSSIP_ERR_INDEXING:
-        return "the node is still listing the keys of its events; try again";
+        return "the node is still listing its keys, or fetching its values; try again";
     case GOSSIP_ERR_STALE:
         return "the key has changed since it was read; read it again";
     case GOSSIP_ERR_LEFT:

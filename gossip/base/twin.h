@@ -28,6 +28,9 @@ struct twin_ops {
     bool (*write)(struct twin *twin, const struct gossip_author_record *author,
                   struct twin_range range);
 
+    /* Removes the twins of the author's other epochs, unless a process uses them. */
+    void (*remove_others)(struct twin *twin, const struct gossip_author_record *author);
+
     void (*close)(struct twin *twin);
 };
 

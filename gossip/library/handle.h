@@ -38,7 +38,12 @@ struct gossip {
     uint64_t saved_have;               /* The last own event of its epoch that is in the store. */
     bool is_saving;                    /* See host_is_saving(). */
     bool had_values;                   /* The node was complete before the present batch. */
-    bool is_stale;                     /* The node is ahead of the store and must be made again. */
+    bool was_filled;                   /* It had ever been so by then. */
+    struct inflow {
+        uint64_t progress; /* A number that changes while events or a floor arrive, */
+        uint64_t moved_ms; /* and when it was last seen to. */
+    } inflow;
+    bool is_stale; /* The node is ahead of the store and must be made again. */
     uint64_t deadline_ms;
     uint64_t checks; /* Virtual worlds set 1: the node then checks its state after each batch. */
 

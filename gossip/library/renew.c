@@ -143,8 +143,8 @@ bool renew_may_lose(const struct gossip *gossip)
             return true;
     }
     /* A store that was set back may have lost its members too. */
-    return node->amnesia.evidence != 0 && !epoch_has_all_events(node) &&
-           node->peers.current_count == 0;
+    return node->peers.current_count == 0 && node->forgotten.is_open &&
+           (node->amnesia.evidence != 0 || node->forgotten.is_certain);
 }
 
 int renew_check_node(const struct gossip *gossip, bool accepts_loss)

@@ -3,6 +3,7 @@
 All its methods run in one thread. A call may answer at once, answer in a later turn, or raise.
 """
 
+import enum
 import json
 import logging
 import re
@@ -32,14 +33,19 @@ class Write(NamedTuple):
     wait_ms: int = 0  # How long the condition waits for those values without a timeout_ms; 0: no limit.
 
     @property
+    def acts_on_values(self) -> bool:
+        """Whether it waits at a node that lacks its values."""
+        return self.is_conditional or (self.key is not None and self.data is None and self.context is None)
+
+    @property
     def limit_ms(self) -> int:
         """What the node is told. It has one limit for both waits."""
         return self.timeout_ms or (0 if self.received_by else self.wait_ms)
 
     def unjudged(self) -> Error:
-        """The error for a condition that has waited in vain."""
+        """The error for a write that has waited for the values in vain."""
         return (TimedOut if self.limit_ms else NotYet)(
-            f"cannot {self}: the node still lacks its values, so it cannot judge the condition. "
+            f"cannot {self}: the node still lacks its values, which a condition or a delete needs. "
             "Nothing was written; try again")
 
     def __str__(self) -> str:
@@ -47,6 +53,20 @@ class Write(NamedTuple):
             return "publish"
         verb = "update" if self.never_holds else "delete" if self.data is None else "put"
         return f"{verb} {self.key.decode()!r:.80}"
+
+
+class Need(enum.IntEnum):
+    """What a read waits for. The numbers are those of enum gossip_use."""
+
+    PARTIAL = 0
+    READ = 1
+    COMPLETE = 2
+
+    @staticmethod
+    def of(complete: bool, partial: bool) -> "Need":
+        if complete and partial:
+            raise Invalid("give only one of complete and partial")
+        return Need.COMPLETE if complete else Need.PARTIAL if partial else Need.READ
 
 
 class Reading(NamedTuple):
@@ -135,15 +155,14 @@ class Driver(ABC):
     def write(self, reply: Reply[str], write: Write) -> None: ...
 
     @abstractmethod
-    def get(self, reply: Reply[Reading], key: bytes, complete: bool) -> None:
-        """With complete, it first waits until the node has its values."""
+    def get(self, reply: Reply[Reading], key: bytes, need: Need) -> None: ...
 
     @abstractmethod
-    def history(self, reply: Reply[tuple[list[Version], bool]], key: bytes) -> None:
+    def history(self, reply: Reply[tuple[list[Version], bool]], key: bytes, need: Need) -> None:
         """The answer also says whether the node has its values."""
 
     @abstractmethod
-    def token(self, reply: Reply[str]) -> None: ...
+    def token(self, reply: Reply[str], need: Need = Need.PARTIAL) -> None: ...
 
     @abstractmethod
     def wait(self, reply: Reply[bool], token: bytes, timeout: float) -> None: ...
@@ -162,8 +181,8 @@ class Driver(ABC):
         """writes is one list of puts_of() or deletes_of()."""
         call_each(self.write, reply, writes)
 
-    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], complete: bool) -> None:
-        call_each(lambda part, key: self.get(part, key, complete), reply, keys)
+    def get_many(self, reply: Reply[list[Reading]], keys: list[bytes], need: Need) -> None:
+        call_each(lambda part, key: self.get(part, key, need), reply, keys)
 
     def view(self, reply: Reply[None], copy: Copy) -> None:
         self.keep(copy)
@@ -176,8 +195,8 @@ class Driver(ABC):
             return
         has_warned, self._has_warned = self._has_warned, not is_complete
         if not is_complete and not has_warned:
-            _system.log(logging.WARNING, f"{write}: this node is cut off and has not caught up, so it has "
-                                         "judged the condition by what it has; complete=True prevents that")
+            _system.log(logging.WARNING, f"{write}: this node is cut off or full and has not caught up, so it "
+                                         "has judged the condition by what it has")
 
     def answer_once_shown(self, reply: Reply[Any], result: Any, key: bytes | None) -> None:
         """Answers once the views of key (None: all) have caught up, so they show own writes."""

@@ -10,7 +10,7 @@ from typing import Generic, TypeVar
 from urllib.parse import urlencode
 
 from ._data import Batch, Value
-from ._driver import Port, Write
+from ._driver import Need, Port, Write
 from ._errors import Away, Closed, Invalid, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
@@ -115,15 +115,16 @@ def late(seconds: float) -> TimedOut:
 
 
 @contextlib.contextmanager
-def awaiting_values(complete: bool) -> Iterator[None]:
+def awaiting_values(need: Need) -> Iterator[None]:
     """Put it around a read. If that waits for the node's values, TimedOut says so."""
     try:
         yield
     except TimedOut as error:
-        if not complete or isinstance(error, Away):
+        if not need or isinstance(error, Away):
             raise
         raise TimedOut("the time is over, and the node still lacks its values, or does not answer; try again "
-                       "with a longer timeout. `gossip status` says what the node waits for") from None
+                       "with a longer timeout. `gossip status` says what the node waits for, and partial=True "
+                       "reads what it has") from None
 
 
 def with_wait(write: Write, seconds: float) -> Write:
@@ -174,7 +175,7 @@ class BaseNode:
 
     def _limit_of(self, write: Write) -> float:
         """The node counts the timeout of a write itself, from the moment when the write is saved."""
-        waits = write.is_conditional + bool(write.received_by)
+        waits = write.acts_on_values + bool(write.received_by)
         return max(waits * write.limit_ms / 1000 + ANSWER_S if write.limit_ms else 0, self._limit(None))
 
     def _waits_of(self, write: Write, port: Port, now: Callable[[], float]) -> Iterator[float]:
@@ -228,10 +229,10 @@ class BaseSteps(_Closing, Generic[T]):
 
 
 class BaseView(_Closing, Mapping[str, Value]):
-    def __init__(self, node: object, port: Port, prefix: str, renewals: bool, complete: bool,
+    def __init__(self, node: object, port: Port, prefix: str, renewals: bool, need: Need,
                  alive: bool = False) -> None:
         self._node, self._port = node, port
-        self._copy = Copy(encode(prefix, "prefix"), renewals, complete, alive)
+        self._copy = Copy(encode(prefix, "prefix"), renewals, need == Need.COMPLETE, alive, need == Need.PARTIAL)
         when_dropped(self, self._copy.close, port.wake)
 
     @property
@@ -242,7 +243,7 @@ class BaseView(_Closing, Mapping[str, Value]):
 
     @property
     def is_complete(self) -> bool:
-        """False while its node is new or has just started, and keys may be missing or old."""
+        """False while its node catches up, and keys may be missing or old."""
         return self._copy.is_complete
 
     def copy(self) -> dict[str, Value]:

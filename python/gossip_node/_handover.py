@@ -101,9 +101,10 @@ class Feed(Generic[T]):
 class Copy:
     """The values of a view. A driver collects a round of changes aside, and commits it whole."""
 
-    def __init__(self, prefix: bytes, renewals: bool = True, complete: bool = False, alive: bool = False) -> None:
+    def __init__(self, prefix: bytes, renewals: bool = True, complete: bool = False, alive: bool = False,
+                 partial: bool = False) -> None:
         self.prefix, self.shows_renewals, self.wants_complete = prefix, renewals, complete
-        self.only_alive = alive
+        self.only_alive, self.is_partial = alive, partial
         self.is_complete = False
         self.values: dict[str, Value | None] = {}  # None only for a moment: the key is deleted.
         self.count = 0

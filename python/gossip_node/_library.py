@@ -61,7 +61,7 @@ class gossip_event(Structure):
 
 class gossip_query(Structure):
     _fields_ = [("size", c_size_t), ("key", c_char_p), ("match", c_int), ("with_deletes", c_bool),
-                ("after", c_char_p)]
+                ("after", c_char_p), ("partial", c_uint64)]
 
 
 class gossip_value(Structure):
@@ -119,7 +119,7 @@ CORE: Functions = {
     "health": (QUICK, c_int, c_void_p, c_size_t, POINTER(gossip_health)),
     "history_close": (QUICK, None, c_void_p),
     "history_next": (SLOW, c_int, c_void_p, POINTER(gossip_value), POINTER(c_bool)),
-    "history_open": (SLOW, c_int, c_void_p, c_char_p, _RET),
+    "history_open_with": (SLOW, c_int, c_void_p, POINTER(gossip_query), _RET),
     "last_delivery": (QUICK, c_uint64, c_void_p),
     "peer_count": (QUICK, c_size_t, c_void_p),
     "publish_with": (QUICK, c_int, c_void_p, POINTER(gossip_publication), POINTER(c_uint64)),
@@ -137,6 +137,7 @@ CORE: Functions = {
     "values_context": (QUICK, c_char_p, c_void_p),
     "values_next": (SLOW, c_int, c_void_p, POINTER(gossip_value)),
     "values_open": (SLOW, c_int, c_void_p, POINTER(gossip_query), _RET),
+    "values_ready": (QUICK, c_int, c_void_p, c_int, c_uint64),
     "vclock_clear": (QUICK, None, _CLOCK),
     "vclock_compare": (QUICK, c_int, _CLOCK, _CLOCK),
     "vclock_meet": (QUICK, None, _CLOCK, _CLOCK),
@@ -145,6 +146,7 @@ CORE: Functions = {
     "view_close": (QUICK, None, c_void_p),
     "view_next": (SLOW, c_int, c_void_p, POINTER(gossip_change)),
     "view_only_alive": (QUICK, c_int, c_void_p),
+    "view_partial": (QUICK, None, c_void_p),
     "view_open": (SLOW, c_int, c_void_p, c_char_p, c_char_p, _RET),
     "view_skip_renewals": (QUICK, None, c_void_p),
     "withdraw": (QUICK, c_bool, c_void_p, c_uint64),

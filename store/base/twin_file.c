@@ -151,11 +151,16 @@ static bool write_twin(struct twin *base, const struct gossip_author_record *aut
     struct twin_file *twin = (struct twin_file *)base;
     uint8_t bytes[RANGE_SIZE];
     char path[PATH_SIZE];
+    struct stat status;
 
     if (strcmp(path_of(twin->user, author->key, author->epoch, path), twin->path) != 0) {
         remove_open(twin);
         memcpy(twin->path, path, sizeof(path));
     }
+    /* Somebody may have removed it, as logind does at a logout. */
+    if (twin->descriptor >= 0 && range.least == range.most &&
+        fstat(twin->descriptor, &status) == 0 && status.st_nlink == 0)
+        remove_open(twin);
     if (twin->descriptor < 0)
         open_or_make(twin);
     put_fixed(bytes, range.least, 8);
@@ -163,6 +168,14 @@ static bool write_twin(struct twin *base, const struct gossip_author_record *aut
     if (twin->descriptor >= 0 && pwrite(twin->descriptor, bytes, sizeof(bytes), 0) != sizeof(bytes))
         remove_open(twin);
     return twin->descriptor >= 0;
+}
+
+static void remove_other_twins(struct twin *base, const struct gossip_author_record *author)
+{
+    const struct twin_file *twin = (struct twin_file *)base;
+    char start[PATH_SIZE];
+
+    sweep(twin->user, path_of(twin->user, author->key, NULL, start), 0, 0);
 }
 
 static void close_twin(struct twin *base)
@@ -176,7 +189,7 @@ static void close_twin(struct twin *base)
 
 struct twin *twin_file_create(struct owner owner)
 {
-    static const struct twin_ops ops = {read_twin, write_twin, close_twin};
+    static const struct twin_ops ops = {read_twin, write_twin, remove_other_twins, close_twin};
     struct twin_file *twin = malloc(sizeof(*twin));
 
     if (twin == NULL)

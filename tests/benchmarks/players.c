@@ -1,5 +1,6 @@
 #include "tests/benchmarks/players.h"
 
+#include <assert.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -308,6 +309,7 @@ static unsigned long unread_bytes(const struct players *players)
     uint32_t ip;
 
     require_system(sockets != NULL, "/proc/net/udp");
+    assert(sockets != NULL);
     memcpy(&ip, players->address.ip + 12, sizeof(ip));
     snprintf(wanted, sizeof(wanted), "%08X:%04X", (unsigned)ip, (unsigned)players->address.port);
     while (fgets(line, sizeof(line), sockets))

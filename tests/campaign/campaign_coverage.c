@@ -90,6 +90,14 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.puts, "puts");
     COUNT(checker.deletes, "deletes");
     COUNT(checker.with_condition, "events with a condition");
+    COUNT(checker.reads_by_row[ROW_NEW], "reads at a node that never had the values");
+    COUNT(checker.reads_by_row[ROW_CATCHING_UP], "reads at a node that catches up");
+    COUNT(checker.reads_by_row[ROW_CUT_OFF], "reads at a restarted node that hears nobody");
+    COUNT(checker.reads_by_row[ROW_OUT], "reads at a node that is out");
+    COUNT(checker.deletes_by_row[ROW_NEW], "deletes at a node that never had the values");
+    COUNT(checker.deletes_by_row[ROW_CATCHING_UP], "deletes at a node that catches up");
+    COUNT(checker.deletes_by_row[ROW_CUT_OFF], "deletes at a restarted node that hears nobody");
+    COUNT(checker.deletes_by_row[ROW_OUT], "deletes at a node that is out");
     COUNT(checker.with_context, "events with a context");
     COUNT(checker.with_seen, "events with a cursor");
     COUNT(checker.with_beside, "events that spare others");

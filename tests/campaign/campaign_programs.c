@@ -6,6 +6,7 @@
 #include "cmd/base/allocate.h"
 #include "gossip/library/host.h"
 #include "gossip/library/reads/reader.h"
+#include "gossip/sync/progress/readiness.h"
 #include "gossip/values/key_index.h"
 #include "gossip/view.h"
 #include "tests/campaign/campaign_state.h"
@@ -212,11 +213,17 @@ static void compare_clock(struct programs *programs, unsigned node)
 }
 
 /* Whether the view may show nothing yet. */
+static int admission(const struct gossip *gossip)
+{
+    return readiness_admit(gossip->node, GOSSIP_USE_READ, readiness_has_values(gossip->node),
+                           gossip->node->readiness.stage >= FILL_DONE);
+}
+
 static bool is_held(const struct programs *programs, unsigned node)
 {
     const struct gossip *gossip = world_gossip(programs->world, node);
 
-    return host_is_early(gossip) || (only_alive(programs, node) && !gossip->alive.is_settled);
+    return admission(gossip) < 0 || (only_alive(programs, node) && !gossip->alive.is_settled);
 }
 
 void programs_view(struct programs *programs, unsigned number, uint64_t count)
@@ -236,6 +243,9 @@ void programs_view(struct programs *programs, unsigned number, uint64_t count)
         if (error < 0)
             found = error;
     }
+    if ((found == GOSSIP_ERR_LEFT || found == GOSSIP_ERR_EVICTED) &&
+        found == admission(node->gossip))
+        found = 0;
     if (found == 0 && key_index_backlog(node->gossip->node) == 0 && !is_held(programs, number)) {
         compare_clock(programs, number);
         found = compare_copy(programs, number);

@@ -14,6 +14,7 @@ static struct world *make_deleted(void)
 {
     struct world *world = make_world("n1", "n2");
 
+    assert_int_equal(gossip_bootstrap(world->nodes[0].gossip), 1);
     for (int i = 0; i <= DELETES; i++) {
         char key[16];
         const struct gossip_publication publication = {

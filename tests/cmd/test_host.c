@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <assert.h>
 #include <cmocka.h>
 #include <dirent.h>
 #include <errno.h>
@@ -286,6 +287,7 @@ static void set_comma_locale(void)
     FILE *source = fopen("comma.src", "we");
     pid_t child;
 
+    assert(source != NULL);
     fputs("LC_NUMERIC\ndecimal_point \",\"\nthousands_sep \"\"\ngrouping -1\nEND LC_NUMERIC\n",
           source);
     fclose(source);

@@ -239,7 +239,7 @@ static void test_conditions_take_no_place_from_others(void **state)
     (void)state;
     start_without_values(HTTP_DESCRIPTORS);
     gather_conditions(310);
-    assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k", "", 20), 200);
+    assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k&partial=1", "", 20), 200);
     assert_int_equal(count_answered(), 0);
     gather_conditions(40);
     assert_int_equal(ask_within(dial("w"), "PUT /v1/value?key=k", "", 500), 200);
@@ -256,7 +256,7 @@ static void test_conditions_give_way_with_few_descriptors(void **state)
     start_without_values(1024);
     gather_conditions(160);
     assert_int_equal(count_answered(), 0);
-    assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k", "", 100), 200);
+    assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k&partial=1", "", 100), 200);
     assert_int_equal(count_answered(), 1);
     disperse();
 }

@@ -478,6 +478,7 @@ static void test_streams_together_show_what_each_shows_alone(void **state)
     struct text text = {0};
 
     (void)state;
+    assert_int_equal(gossip_bootstrap(node->gossip), 1);
     publish_text(node, "a");
     publish_text(&world->nodes[1], "b");
     write_key(node, "k/same", "1");
@@ -530,6 +531,7 @@ static void test_idle_time_finishes_a_count_of_keys(void **state)
     struct census *census = &node->api->census;
 
     (void)state;
+    assert_int_equal(gossip_bootstrap(node->gossip), 1);
     publish_text(node, "x");
     write_key(node, "a", "1");
     write_key(node, "b", "2");

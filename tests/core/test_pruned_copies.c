@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <assert.h>
 #include <cmocka.h>
 
 #include "gossip/format/archive.h"
@@ -434,7 +435,7 @@ static void test_flipped_bits(void **state)
     assert_int_equal(prune(ONE, 0), GOSSIP_KEPT_NOTHING);
     stop(ONE);
     stream = fopen(paths[ONE], "r+");
-    assert_non_null(stream);
+    assert(stream != NULL);
     size = fread(bytes, 1, sizeof(bytes), stream);
     for (size_t at = 0; at < size; at++) {
         const char *values;

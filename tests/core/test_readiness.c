@@ -118,8 +118,11 @@ GUARD(narrow_peer_is_awaited_although_nothing_comes)
 GUARD(store_above_its_limit_judges_a_delete_without_its_values_unless_asked_not_to)
 {
     for (int is_complete = 0; is_case(is_complete, 2); is_complete++) {
-        const struct publish_terms terms = {
-            .key = "k", .deletes = true, .is_conditional = true, .needs_values = is_complete};
+        const struct publish_terms terms = {.key = "k",
+                                            .deletes = true,
+                                            .is_conditional = true,
+                                            .acts_on_values = true,
+                                            .needs_values = is_complete};
 
         halt(2);
         n1->readiness.supply = SUPPLY_LACKING;

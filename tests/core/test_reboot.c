@@ -244,21 +244,21 @@ GUARD(start_doubts_a_store_that_no_twin_fits)
 {
     static const struct twin_ops ops = {.read = read_fixed_twin};
     static const struct {
-        bool is_there;
+        unsigned is_there;
+        unsigned evidence;
         struct twin_range range;
         uint64_t flags;
         bool is_new;
         bool doubts;
-        unsigned evidence;
     } cases[] = {
-        {true, {1, 1}},
-        {true, {0, 1}}, /* It was killed after a save, */
-        {true, {1, 2}}, /* or before one. */
+        {true, .range = {1, 1}},
+        {true, .range = {0, 1}}, /* It was killed after a save, */
+        {true, .range = {1, 2}}, /* or before one. */
         {false, .doubts = true},
-        {true, {0, 0}, .doubts = true},
-        {true, {2, 2}, .doubts = true, .evidence = GOSSIP_EVIDENCE_SIDE},
-        {true, {1, 1}, GOSSIP_RESTORABLE_START, .doubts = true},
-        {true, {2, 2}, GOSSIP_NEVER_RESTORED},
+        {true, .range = {0, 0}, .doubts = true},
+        {true, .range = {2, 2}, .doubts = true, .evidence = GOSSIP_EVIDENCE_SIDE},
+        {true, .range = {1, 1}, GOSSIP_RESTORABLE_START, .doubts = true},
+        {true, .range = {2, 2}, GOSSIP_NEVER_RESTORED},
         {false, .flags = GOSSIP_NEVER_RESTORED},
         {false, .is_new = true},
     };

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <assert.h>
 #include <cmocka.h>
 #include <glob.h>
 #include <stdio.h>
@@ -23,7 +24,7 @@ static void run_corpus(void)
         uint8_t program[8192];
         size_t size;
 
-        assert_non_null(file);
+        assert(file != NULL);
         size = fread(program, 1, sizeof(program), file);
         assert_int_equal(fclose(file), 0);
         LLVMFuzzerTestOneInput(program, size);

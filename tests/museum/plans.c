@@ -168,5 +168,6 @@ void plan_draw_pruned_fork(struct plan *plan, uint64_t seed)
 
     write_plan(plan, seed, 4, actions, sizeof(actions) / sizeof(*actions));
     plan->options.absent_ms = 30 * SECOND_MS;
+    plan->options.never_restored = UINT64_MAX;
     plan->retention.keep_events = 1000;
 }

@@ -247,6 +247,7 @@ static void set_back_to_meet(struct scene *scene, unsigned node)
 
     cut_off(scene->world, 0);
     world_kill(scene->world, 0, VIRTUAL_DAMAGE_NONE);
+    world_opt_out(scene->world, 0);
     is_back = world_restore(scene->world, 0);
     assert(is_back);
     link_both(scene->world, 0, node);

@@ -36,7 +36,7 @@ class AloneTest(MembersFixture):
         for name in "ab":
             wait_until(lambda name=name: self.readiness(name) == "ready", name + " is ready")
 
-    def test_others_are_no_founders(self):
+    def test_only_a_joiner_lacks_values_alone(self):
         self.down("a")
         self.assertEqual(self.start_alone("a"), "ready")
         self.do("a", "backup", self.path("backup"))
@@ -46,7 +46,7 @@ class AloneTest(MembersFixture):
         shutil.copy(self.key, self.init("keyed", cluster=self.key))
         for name in "a", "copy", "keyed":
             for _ in range(2):  # The write ends the evidence of a restore.
-                self.assertEqual(self.start_alone(name), "no-values", name)
+                self.assertEqual(self.start_alone(name), "no-values" if name == "keyed" else "ready", name)
                 self.do(name, "put", "k", "v")
                 self.down(name)
 
@@ -56,10 +56,10 @@ class AloneTest(MembersFixture):
         self.init("b", cluster=self.key)
         for verb in "get", "keys", "view":
             self.check(self.call("b", verb, "--complete", "k"), NO_NODE, out=b"", err="never had all values")
-            self.assertIn("has not caught up", self.call("b", verb, "k").err)
+            self.assertIn("has not caught up", self.call("b", verb, "k", "--partial").err)
         self.up("b", "--join", self.running["a"].address, "--alone-after", "1ms")
         for verb, code in ("get", NO), ("keys", OK), ("view", OK):
-            result = self.call("b", verb, "k")
+            result = self.call("b", verb, "k", "--partial")
             self.assertEqual((result.code, result.err.count("has not caught up")), (code, 1), result)
         for verb in "get", "keys":
             self.check(self.call("b", verb, "--complete", "--timeout", "1ms", "k"), TIMED_OUT, out=b"", err="lacks")

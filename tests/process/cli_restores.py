@@ -4,6 +4,7 @@
 usage: cli_restores.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
+import fcntl
 import glob
 import json
 import os
@@ -12,11 +13,11 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import unittest
 
 from cli_retention import PATIENTLY, RetentionFixture
-from fixture import NO, OK, in_namespaces
-from set_back import put_back
+from fixture import GOSSIP, NO, OK, in_namespaces, wait_until
 
 
 class RestoresTest(RetentionFixture):
@@ -30,7 +31,19 @@ class RestoresTest(RetentionFixture):
         os.unlink(twin)
 
     def snapshot(self, name):
-        return {path.name: path.read_bytes() for path in pathlib.Path(self.path(name)).iterdir() if path.is_file()}
+        """Links keep the inodes, as a snapshot does."""
+        kept = pathlib.Path(tempfile.mkdtemp(dir=self.root))
+        files = [path for path in pathlib.Path(self.path(name)).iterdir() if path.is_file()]
+        for path in files:
+            os.link(path, kept / path.name)
+        return {kept / path.name: path.read_bytes() for path in files}
+
+    def put_back(self, name, snapshot):
+        for path in pathlib.Path(self.path(name)).iterdir():
+            path.unlink()
+        for path, content in snapshot.items():
+            path.write_bytes(content)
+            os.link(path, self.path(f"{name}/{path.name}"))
 
     def test_kill_in_a_partition_keeps_the_name(self):
         a, b = self.pair()
@@ -72,7 +85,7 @@ class RestoresTest(RetentionFixture):
         self.do("a", "put", "confirmed", "yes", "--received-by", "1", *PATIENTLY)
         b.end()
         a.end()
-        put_back(self.path("a"), files)
+        self.put_back("a", files)
 
     def test_rollback_without_a_reboot(self):
         self.roll_back()
@@ -95,6 +108,64 @@ class RestoresTest(RetentionFixture):
         a.end()
         self.check(self.call("a", "renew", "node"), OK)
         self.assertEqual(self.do("a", "get", "confirmed").strip(), "yes")
+
+    def test_rollback_that_is_undone(self):
+        a, b = self.pair()
+        b.end()
+        a.end()
+        early = self.snapshot("a")
+        a = self.up("a")
+        self.do("a", "publish", "x")
+        a.end()
+        late = self.snapshot("a")
+        self.put_back("a", early)
+        a = self.up("a")
+        self.do("a", "publish", "in a new epoch")
+        a.end()
+        self.put_back("a", late)
+        self.up("a")
+        self.assertRegex(self.do("a", "publish", "x"), r"^a#\w+:2\n")
+
+    def test_renewal_after_a_rollback_that_forgets_all_members(self):
+        a = self.up("a")
+        self.do("a", "publish", "x")
+        a.end()
+        files = self.snapshot("a")
+        self.up("b", join=self.up("a"))
+        self.do("a", "put", "confirmed", "yes", "--received-by", "1", *PATIENTLY)
+        self.end_all()
+        self.put_back("a", files)
+        a = self.up("a")
+        self.do("a", "publish", "in a new epoch")
+        a.end()
+        refused = self.call("a", "renew", "node")
+        self.assertEqual(refused.code, NO, refused)
+        self.assertRegex(refused.err, "(?s)no longer knows.*--join.*--yes")
+
+    def test_removed_twin_comes_back(self):
+        _, b = self.pair()
+        b.end()
+        os.unlink(*self.twins("a"))
+        wait_until(lambda: self.twins("a"), "a new twin")
+
+    def test_load_spares_what_arrives(self):
+        a, b = self.pair()
+        b.end()
+        for key in "k0001", "k2900":
+            self.do("a", "put", key, "unseen")
+        a.end()
+        b = self.up("b", "--alone-after", "1m")
+        rows = "".join(f"k{number:04},loaded\n" for number in range(3000)) + "key,first\n" + "key,last\n"
+        with subprocess.Popen([GOSSIP, "load", "--dir", self.path("b"), "--no-header", "-"], stdin=subprocess.PIPE,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as load:
+            fcntl.fcntl(load.stdin, fcntl.F_SETPIPE_SZ, 4096)
+            os.write(load.stdin.fileno(), rows[:4200].encode())  # This returns once the load has begun to read.
+            self.up("a", join=b)
+            load.communicate(rows[4200:].encode())
+        self.assertEqual(load.returncode, OK)
+        self.do("b", "wait", "in-step", *PATIENTLY)
+        self.assertEqual(self.do("b", "keys", "--conflicts").split(), ["k0001", "k2900"])
+        self.assertEqual(self.do("b", "get", "key"), "last")
 
     def test_renewal_after_a_reboot_goes_on_with_yes(self):
         a, _ = self.pair()
@@ -120,6 +191,19 @@ class RestoresTest(RetentionFixture):
         self.assertEqual(json.loads(stopped.out), {"stopping": True, "only_copies": 3})
         self.assertIn("3 acknowledged events are only on this disk", stopped.err)
         self.assertIn("count=3", a.wait_line("event=only-copies"))
+
+    def test_stop_counts_the_writes_of_earlier_runs(self):
+        a, b = self.pair()
+        b.end(signal.SIGKILL)
+        a.wait_line("event=peer-silent")
+        self.write("a", 3)
+        self.do("a", "status")
+        for count in 3, 4:
+            a.end(signal.SIGKILL)
+            a = self.up("a")
+            for _ in range(count - 3):
+                self.do("a", "publish", "x")
+            self.assertEqual(json.loads(self.call("a", "stop", "--json").out)["only_copies"], count)
 
     def test_stop_lets_the_peers_fetch(self):
         self.pair()

@@ -6,7 +6,6 @@ usage: cli_typed.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose test
 
 import json
 import os
-import re
 import sys
 import unittest
 

@@ -127,6 +127,7 @@ class ValuesTest(CommandFixture):
         self.do("put", "cart", "pen\n")
         self.do("put", "cart", "lamp\n", at=second)
         self.do("put", "kept", "yes")
+        self.do("bootstrap", at=second)
         self.do("delete", "kept", at=second)
         other.end()
         self.run_node(second, "--join", self.node.address)
@@ -152,6 +153,7 @@ class ValuesTest(CommandFixture):
         second = self.second()
         other = self.run_node(second)
         self.do("put", "k", "old", at=second)
+        self.do("bootstrap", at=second)
         other.end()
         put = ["put", "k", "new", "--context", self.read("k", second)["context"]]
         seen = ["publish", "--timeout", "0", "--seen", self.token(second)]

@@ -126,8 +126,9 @@ class VerdictTest(labs.LabTest):
 
     def test_for_checks_all_of_its_time(self):
         unseen = 'put n1 "k" "v"\nexpect not values n2 "k" "v" for 30s\n'
-        for start in "", "at 5s ":
-            self.play(f"nodes 2\n{start}partition n1 | n2 for 30s\n{unseen}expect converged within 2m for 9s\n")
+        self.play(f"nodes 2\nat 5s partition n1 | n2 for 30s\n{unseen}expect converged within 2m for 9s\n")
+        (_, witness), = self.failed(f"nodes 2\npartition n1 | n2 for 30s\n{unseen}")
+        self.assertEqual(witness, ['n2 cannot show "k": it waits for its cluster\'s values'])
         (_, witness), = self.failed("nodes 2\nlink latency 50ms\nat 5s " + unseen)
         self.assertRegex("|".join(witness), r"^it holds at n2\|it was true only until 5\.\d+ s$")
         self.failed('nodes 2\nlink latency 50ms\nat 5s put n1 "k" "v" ttl 2s\nexpect values n2 "k" none for 1m\n')

@@ -325,7 +325,7 @@ def test_a_wait_ends_without_the_events(place, node):
         assert node.wait(apart.token(), 0) is False
         assert node.wait(apart.token(), 0.03) is False
         with pytest.raises(gossip_node.NotFound, match="not here yet") as raised:
-            node.put("k", b"", context=apart.get("k").context)
+            node.put("k", b"", context=apart.get("k", partial=True).context)
         assert isinstance(raised.value, gossip_node.Temporary)
 
 

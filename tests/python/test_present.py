@@ -9,7 +9,7 @@ import typing
 from datetime import timedelta
 
 import pytest
-from support import PATIENCE, QUICK, ROOT, until
+from support import PATIENCE, QUICK, ROOT, gossip, until
 
 import gossip_node
 from gossip_node import Node, connect
@@ -62,7 +62,7 @@ def test_the_limits_of_arguments(node):
         (TypeError, lambda: node.put("k", "text")),
         (gossip_node.Invalid, lambda: node.put("k" * 257, b"")),
         (gossip_node.Invalid, lambda: node.put("k", b"", once="o" * 65)),
-        (gossip_node.Invalid, lambda: node.delete("k", timeout=1)),
+        (gossip_node.Invalid, lambda: node.delete("k", timeout=10**6)),
         (gossip_node.Invalid, lambda: node.publish(b"", received_by=1, timeout=10**6)),
         (gossip_node.Limit, lambda: node.put("k", b"x" * 65537)),
         (gossip_node.Invalid, lambda: node.view("p" * 257)),
@@ -122,3 +122,20 @@ def test_the_fields_of_answers(tmp_path):
 def test_a_node_expects_restores_unless_it_opts_out(tmp_path, options, expected):
     with Node(tmp_path / "n1", name="n1", founds=True, **options, **QUICK) as node:
         assert node.status()["restorable"] is expected
+
+
+@pytest.mark.parametrize("is_remote", [False, True])
+def test_a_new_node_does_not_call_keys_missing(tmp_path, is_remote):
+    with Node(tmp_path / "n1", name="n1", founds=True, **QUICK) as first:
+        first.put("key", b"value")
+        gossip("join", first.invite(), "--dir", tmp_path / "n2", "--name", "n2")
+    with Node(tmp_path / "n2", **QUICK) as second:
+        node = connect(tmp_path / "n2") if is_remote else second
+        for read in node.get, node.history, node.view, lambda key, **options: node.get_many([key], **options):
+            with pytest.raises(gossip_node.TimedOut, match="partial=True"):
+                read("key", timeout=0.05)
+            assert not read("key", partial=True)
+        with pytest.raises(gossip_node.TimedOut):
+            node.delete("key", timeout=0.05)
+        with Node(tmp_path / "n1", join=second.status()["address"], **QUICK):
+            assert node.get("key", timeout=PATIENCE).data == b"value"

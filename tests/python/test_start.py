@@ -146,7 +146,7 @@ def test_a_view_says_whether_it_is_complete(tmp_path, is_remote):
         gossip("join", first.invite(), "--dir", tmp_path / "n2", "--name", "n2")
     with Node(tmp_path / "n2", **QUICK | {"alone_after": "1ms"}) as new, connect(tmp_path / "n2") as remote:
         node = remote if is_remote else new
-        early = node.view()
+        early = node.view(partial=True)
         assert not early.is_complete and not early
         with pytest.raises(gossip_node.TimedOut):
             node.view(complete=True, timeout=0.1)

@@ -189,10 +189,10 @@ def test_a_new_node_that_is_cut_off(place, caplog, monkeypatch):
                  lambda: node.view(complete=True, timeout=0.05)):
         with pytest.raises(gossip_node.TimedOut, match="lacks its values"):
             call()
-    assert node.put("alone", b"", if_absent=True) == "n2:1"
-    until(lambda: "judged the condition by what it has" in caplog.text)
+    with pytest.raises(gossip_node.TimedOut, match="lacks its values"):
+        node.put("alone", b"", if_absent=True, timeout=0.3)
     list(node.events(follow=False))
-    until(lambda: "not caught up, so " in caplog.text.replace("not caught up, so it has", ""))
+    until(lambda: "not caught up, so " in caplog.text)
     with gossip_node.Node(place.folder / "n1", **QUICK | {"listen": address}):
         assert node.update("k", lambda old: b"%d" % (int(old) + 1), complete=True, timeout=PATIENCE) == b"401"
 
@@ -286,7 +286,7 @@ def test_reads_and_writes_pass_many_conditions(place):
             waiting = [await begun(node.put(f"seat/{i}", b"", if_absent=True, complete=True)) for i in range(400)]
             for _ in range(3):
                 await node.put("k", b"v")
-                assert (await node.get("k")).data == b"v"
+                assert (await node.get("k", partial=True)).data == b"v"
             assert not any(task.done() for task in waiting)
             for task in waiting:
                 task.cancel()
@@ -298,7 +298,7 @@ def test_reads_and_writes_pass_many_conditions(place):
 def test_a_repeat_and_a_leaving_beside_a_waiting_condition(place):
     async def main():
         async with node_without_values(place) as node, await gossip_node.aio.connect(place.folder / "n2") as operator:
-            dot = await node.put("k", b"1", if_absent=True, once="first")
+            dot = await node.put("k", b"1", once="first")
             waiting = await begun(node.put("k", b"", if_absent=True, complete=True))
             assert await node.put("k", b"1", if_absent=True, once="first", timeout=0.01) == dot
             behind = await begun(node.put("k", b"2"))

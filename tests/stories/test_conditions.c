@@ -16,7 +16,7 @@
 #include "gossip/reader.h"
 
 enum { OLD, NEW };
-enum { ALONE_MS = 10000, STALL_MS = 60000, RESULTS_MAX = 4 };
+enum { ALONE_MS = 10000, RESULTS_MAX = 4 };
 
 /* What the node NEW has answered. */
 static struct {
@@ -82,6 +82,21 @@ static struct world *begin(struct story *story, unsigned values)
     return world;
 }
 
+/* NEW has had the values, and has just been restarted, cut off. */
+static struct world *begin_restarted(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, NEW);
+    fill(world, 0);
+    world_isolate(world, NEW);
+    world_start(world, NEW);
+    results.count = 0;
+    world_set_listener(world, note_result, NULL);
+    return world;
+}
+
 /* The values need longer than both the wait for a peer and the patience with a stall. */
 STORY(condition_waits_while_values_come, .seeds = 2)
 {
@@ -111,14 +126,21 @@ STORY(cut_off_node_ends_each_wait, .seeds = 2)
         uint64_t end_ms;
         int error;
         bool complete;
+        bool is_new;
     } rows[] = {
-        {0, ALONE_MS, GOSSIP_OK, false},           {30000, ALONE_MS, GOSSIP_OK, false},
-        {2000, ALONE_MS, GOSSIP_OK, false},        {2000, 2000, GOSSIP_ERR_NOT_FOUND, true},
-        {0, STALL_MS, GOSSIP_ERR_NOT_FOUND, true}, {90000, 90000, GOSSIP_ERR_NOT_FOUND, true},
+        {0, ALONE_MS, GOSSIP_OK, false, false},
+        {30000, ALONE_MS, GOSSIP_OK, false, false},
+        {2000, ALONE_MS, GOSSIP_OK, false, false},
+        {0, STALL_MS, GOSSIP_ERR_NOT_FOUND, false, true},
+        {30000, 30000, GOSSIP_ERR_NOT_FOUND, false, true},
+        {2000, 2000, GOSSIP_ERR_NOT_FOUND, false, true},
+        {2000, 2000, GOSSIP_ERR_NOT_FOUND, true, true},
+        {0, STALL_MS, GOSSIP_ERR_NOT_FOUND, true, true},
+        {90000, 90000, GOSSIP_ERR_NOT_FOUND, true, true},
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        struct world *world = begin(story, 0);
+        struct world *world = rows[i].is_new ? begin(story, 0) : begin_restarted(story);
 
         world_isolate(world, NEW);
         set_default(world, NEW, STORY_KEY, rows[i].complete, rows[i].timeout_ms);
@@ -191,17 +213,21 @@ static void count_notice(void *count, uint64_t time_ms, const char *line)
     *(unsigned *)count += strcmp(line, "n2 notices: incomplete " STORY_KEY) == 0;
 }
 
-STORY(cut_off_node_names_the_key, .seeds = 2)
+STORY(full_node_deletes_at_once_and_names_the_key, .stores = ON_SQLITE, .seeds = 2)
 {
-    struct world *world = begin(story, 0);
+    const struct gossip_publication delete = story_put_of(NULL, NULL);
+    struct world *world = story_begin(story, 1);
     unsigned count = 0;
 
-    world_isolate(world, NEW);
+    world_set_limit(world, 64 << 20);
+    world_isolate(world, world_add(world));
+    world_run(world, 2 * ALONE_MS);
+    story_puts(world, NEW, "own");
+    world_set_other_files(world, NEW, 60 << 20);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    assert_true(world_gossip(world, NEW)->node->space.is_at_limit);
     world_set_narrator(world, count_notice, &count);
-    set_default(world, NEW, STORY_KEY, false, 0);
-    set_default(world, NEW, STORY_KEY, true, 0);
-    assert_true(world_run_until(world, has_no_write_left, STORY_HOUR_MS));
-    assert_int_equal(results.errors[1], GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(world_tell_with(world, NEW, &delete), GOSSIP_OK);
     assert_int_equal(count, 1);
     world_set_narrator(world, NULL, NULL);
     story_end(story);
@@ -212,7 +238,7 @@ enum reading { READING_VALUES, READING_HISTORY, READING_READER, READING_LOG, REA
 /* Returns how many notices say that the node lacks its values. */
 static unsigned read_once(struct gossip *gossip, enum reading reading)
 {
-    const struct gossip_query query = {.size = sizeof(query), .key = STORY_KEY};
+    const struct gossip_query query = {.size = sizeof(query), .key = STORY_KEY, .partial = true};
     struct gossip_values *values = NULL;
     struct gossip_history *history = NULL;
     struct gossip_reader *reader = NULL;
@@ -223,7 +249,7 @@ static unsigned read_once(struct gossip *gossip, enum reading reading)
     if (reading == READING_VALUES)
         assert_int_equal(gossip_values_open(gossip, &query, &values), GOSSIP_OK);
     else if (reading == READING_HISTORY)
-        assert_int_equal(gossip_history_open(gossip, STORY_KEY, &history), GOSSIP_OK);
+        assert_int_equal(gossip_history_open_with(gossip, &query, &history), GOSSIP_OK);
     else if (reading == READING_READER)
         assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
     else
@@ -265,7 +291,7 @@ STORY(peer_dies_while_values_come, .seeds = 2)
     world_run(world, ALONE_MS / 2);
     assert_int_equal(results.count, 0);
     assert_true(world_run_until(world, has_no_write_left, STALL_MS));
-    assert_int_equal(results.errors[0], GOSSIP_OK);
+    assert_int_equal(results.errors[0], GOSSIP_ERR_NOT_FOUND);
     story_end(story);
 }
 
@@ -355,7 +381,7 @@ STORY(outcomes_are_those_of_the_manual, .seeds = 2)
         {IS_READY, false, {AT_ONCE, AT_ONCE, AT_ONCE, AT_ONCE}},
         {IS_NEW, true, {WITH_VALUES, WITH_VALUES, WITH_VALUES, WITH_VALUES}},
         {IS_RESTARTED, true, {WITH_VALUES, WITH_VALUES, WITH_VALUES, WITH_VALUES}},
-        {IS_NEW, false, {ALONE, ALONE, GIVES_UP, TIMES_OUT}},
+        {IS_NEW, false, {GIVES_UP, TIMES_OUT, GIVES_UP, TIMES_OUT}},
         {IS_RESTARTED, false, {ALONE, ALONE, ALONE, TIMES_OUT}},
     };
 

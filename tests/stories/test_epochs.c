@@ -187,6 +187,21 @@ STORY(renewal_waits_for_the_member_with_forgotten_writes, .stores = ON_SQLITE, .
     story_end(story);
 }
 
+STORY(spoke_renews_after_a_reboot, .stores = ON_SQLITE, .seeds = 3, .has_bare_name = true)
+{
+    struct world *world = story_begin(story, 3);
+
+    story_unlink(world, 0, 2);
+    reboot(world, 0);
+    story_tells(world, 0, "x");
+    world_run(world, STORY_MINUTE_MS);
+    world_ask_members(world, 0);
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, 0);
+    assert_int_equal(world_renew_node(world, 0), GOSSIP_OK);
+    story_end(story);
+}
+
 STORY(lone_node_renews_after_a_reboot, .stores = ON_SQLITE, .seeds = 1, .has_bare_name = true)
 {
     struct world *world = story_begin(story, 1);

@@ -249,7 +249,9 @@ STORY(view_says_when_it_is_complete, .seeds = 2)
     assert_int_equal(gossip_view_open(world_gossip(world, world_add(world)), "", NULL, &view),
                      GOSSIP_OK);
     assert_string_equal(changes_of(view), "");
-    world_run(world, 3001);
+    world_run(world, MINUTE);
+    assert_string_equal(changes_of(view), "");
+    gossip_view_partial(view);
     assert_string_equal(changes_of(view), "RI");
     world_rejoin(world, 0);
     world_run(world, MINUTE);

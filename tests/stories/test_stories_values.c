@@ -68,6 +68,7 @@ static const char *ask(struct world *world, unsigned node, struct gossip_query q
     int found;
 
     query.size = sizeof(query);
+    query.partial = true;
     text[0] = '\0';
     assert_int_equal(gossip_values_open(world_gossip(world, node), &query, &values), GOSSIP_OK);
     while ((found = gossip_values_next(values, &value)) > 0) {
@@ -108,6 +109,7 @@ static struct world *begin_with_value(struct story *story, unsigned nodes, const
 
     put(world, A, value, NULL);
     settle(world);
+    world_run(world, STORY_SECOND_MS); /* All learn that they have caught up. */
     assert_everywhere(world, value);
     return world;
 }

@@ -86,7 +86,8 @@ static struct event_set held_at(const struct schedule *schedule, unsigned node, 
 
 static struct event_set shown_at(const struct schedule *schedule, unsigned node, const char *key)
 {
-    const struct gossip_query query = {.size = sizeof(query), .key = key, .with_deletes = true};
+    const struct gossip_query query = {
+        .size = sizeof(query), .key = key, .with_deletes = true, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values;
     struct event_set shown = {0};

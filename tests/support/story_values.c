@@ -38,7 +38,8 @@ void story_puts(struct world *world, unsigned node, const char *text)
 
 const char *story_values(struct world *world, unsigned node)
 {
-    static const struct gossip_query query = {.size = sizeof(query), .key = STORY_KEY};
+    static const struct gossip_query query = {
+        .size = sizeof(query), .key = STORY_KEY, .partial = true};
     static char text[256];
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values;

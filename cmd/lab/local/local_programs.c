@@ -12,6 +12,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
+#include "cmd/base/now.h"
 #include "cmd/server/node/options.h"
 #include "cmd/sim/script/topology.h"
 
@@ -145,6 +146,7 @@ static bool spawn_with(struct local *local, unsigned number, const struct settin
         add(&words, "gossip", "node");
     }
     add_options(local, number, settings, &words);
+    node->started_ms = now_ms();
     node->pid = start(has_shell ? "/bin/sh" : node->program, &words, node->space, node->log);
     if (node->pid >= 0)
         return true;

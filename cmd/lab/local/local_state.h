@@ -87,6 +87,8 @@ struct local_node {
     int space;             /* Its network namespace; -1: the same as this process. */
     struct directory home; /* Descriptor -1: it has no files. */
 
+    uint64_t started_ms; /* By now_ms(). */
+
     int watch; /* The stream of events that it delivers; -1: none. */
     bool has_head;
     bool is_overtaken; /* By a floor: open the stream again. */

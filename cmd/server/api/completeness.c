@@ -1,69 +1,111 @@
-/* Reads at a node that lacks its values: they say so, or wait until the node has them. */
+/* Reads at a node that lacks its values: they wait, fail, or say so. The library has the rule. */
 #include "cmd/server/api/routes.h"
 
+#include <string.h>
+
+#include "cmd/base/json_writer.h"
+#include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
-enum { DEFAULT_MS = 60000, EARLY_MS = 3000 };
+#define PARTIAL_STEP "--partial, or partial=1, reads what it has"
 
-static bool is_complete(struct api *api)
+/* 0: the request takes what is there. */
+static enum gossip_use use_of(const struct api_request *request)
 {
-    return !api->options.has_not_joined && health_poll_values(api->options.gossip);
+    enum route_reads reads = request->route->reads;
+    const char *after;
+
+    if (reads == READS_NOTHING)
+        return 0;
+    if (api_is_set(request, "complete"))
+        return GOSSIP_USE_ACT;
+    if (reads == READS_VALUES)
+        return api_is_set(request, "partial") ? 0 : GOSSIP_USE_READ;
+    after = request->route->handle == api_handle_watch ? api_argument(request, "after") : NULL;
+    return after && strcmp(after, "now") == 0 && !api_is_set(request, "partial") ? GOSSIP_USE_ACT
+                                                                                 : 0;
 }
 
-bool api_may_retry(struct api *api, const struct api_response *response)
+uint64_t api_retry_in_ms(struct api *api, const struct api_response *response, uint64_t waited_ms)
 {
-    return response->retry == RETRY_WHEN_COMPLETE ? is_complete(api)
-                                                  : !host_is_early(api->options.gossip);
+    struct gossip *gossip = api->options.gossip;
+
+    if (gossip_values_ready(gossip, response->retry, 0) != GOSSIP_ERR_INDEXING)
+        return 0;
+    if (response->timeout_ms != UINT32_MAX)
+        return response->timeout_ms - least(waited_ms, response->timeout_ms);
+    return host_values_patience_ms(gossip, waited_ms);
 }
 
-static bool put_off(struct api *api, enum api_retry retry, uint64_t timeout_ms,
-                    struct api_response *response)
+static void refuse(struct api *api, int error, struct api_response *response)
 {
-    *response =
-        (struct api_response){.pending = true, .retry = retry, .timeout_ms = (uint32_t)timeout_ms};
-    if (retry == RETRY_WHEN_COMPLETE) {
-        response->watchers = &api->watchers[api->asker];
-        ++*response->watchers;
-    }
-    return true;
+    const struct subject subject = api_subject(api);
+
+    if (error == GOSSIP_ERR_LEFT || error == GOSSIP_ERR_EVICTED)
+        api_answer_failure(response, error);
+    else if (!subject.transport)
+        api_answer_error(response, 503, EXIT_NO_NODE,
+                         "the node has never had all values, and is not running",
+                         "start it with `gossip node` and its usual options; " PARTIAL_STEP);
+    else if (!host_has_never_had_values(subject.gossip))
+        api_answer_error(response, 504, EXIT_TIMED_OUT, "the node still lacks its values",
+                         "`gossip status` says what it waits for; " PARTIAL_STEP);
+    else
+        api_answer_error(response, 504, EXIT_TIMED_OUT,
+                         "the node still lacks its values, and has never had them",
+                         "start a member, or name one in --join; if there is none, run `gossip "
+                         "bootstrap`; " PARTIAL_STEP);
+}
+
+static int judge(struct api *api, enum gossip_use use)
+{
+    struct gossip *gossip = api->options.gossip;
+    int error = gossip_values_ready(gossip, use, 0);
+
+    /* A backup has no home: whoever reads one knows that it is old. */
+    if (!api->options.transport && !api->options.home && use == GOSSIP_USE_READ)
+        return GOSSIP_OK;
+    if (error >= 0 && !api->options.transport && host_has_never_had_values(gossip))
+        return GOSSIP_ERR_INDEXING;
+    return error == GOSSIP_ERR_INDEXING || error == GOSSIP_ERR_LEFT || error == GOSSIP_ERR_EVICTED
+               ? error
+               : GOSSIP_OK; /* The read itself reports other errors. */
 }
 
 bool api_put_read_off(struct api *api, const struct api_request *request,
                       struct api_response *response)
 {
-    bool may_wait = request->may_wait && !api->ends;
+    enum gossip_use use = use_of(request);
+    int error = use == 0 ? GOSSIP_OK : judge(api, use);
+    bool may_answer;
 
-    if (!request->route->reads_values)
+    if (error >= 0)
         return false;
-    /* A view waits within its stream. At a new node it shows nothing for a moment, so its headers
-     * wait as long, and then tell the truth about what follows. */
-    if (request->route->handle == api_handle_view && api->options.transport)
-        return may_wait && host_is_early(api->options.gossip) &&
-               put_off(api, RETRY_AFTER_START, EARLY_MS, response);
-    if (!api_is_set(request, "complete") || is_complete(api))
+    may_answer = error == GOSSIP_ERR_INDEXING && use == GOSSIP_USE_READ &&
+                 !host_has_never_had_values(api->options.gossip);
+    if (error != GOSSIP_ERR_INDEXING || !request->may_wait || api->ends) {
+        if (!may_answer)
+            refuse(api, error, response);
+        return !may_answer;
+    }
+    /* Such a view waits within its stream, for as long as its client likes. */
+    if (request->route->handle == api_handle_view && use == GOSSIP_USE_ACT &&
+        !api_is_set(request, "dump"))
         return false;
-    if (may_wait)
-        return !api_has_room(api, request, VERB_WAITS_MAX, response) ||
-               put_off(api, RETRY_WHEN_COMPLETE, api_number(request, "timeout_ms", DEFAULT_MS),
-                       response);
-    if (api->options.transport)
-        api_answer_error(response, 504, EXIT_TIMED_OUT, "the node still lacks its values",
-                         "`gossip status` says what it waits for");
-    else
-        api_answer_error(response, 503, EXIT_NO_NODE,
-                         "the node has never had all values, and is not running",
-                         "start it with `gossip node` and its usual options");
+    if (!api_has_room(api, request, VERB_WAITS_MAX, response)) {
+        if (may_answer)
+            api_response_clear(response);
+        return !may_answer;
+    }
+    *response =
+        (struct api_response){.pending = true,
+                              .retry = use,
+                              .timeout_ms = (uint32_t)api_number(request, "timeout_ms", UINT32_MAX),
+                              .watchers = &api->watchers[api->asker]};
+    ++*response->watchers;
     return true;
 }
 
-void api_tell_incomplete(struct api_response *response)
-{
-    response->complete = "no";
-    text_print(&response->notice, "%sthis node has not caught up, so keys may be missing or old",
-               response->notice.size > 0 ? "; " : "");
-}
-
-/* A backup has no home: whoever reads one knows that it is old. */
 static bool is_stopped_among_others(const struct api *api)
 {
     const struct subject subject = api_subject(api);
@@ -74,11 +116,14 @@ static bool is_stopped_among_others(const struct api *api)
 void api_tell_completeness(struct api *api, const struct api_request *request,
                            struct api_response *response)
 {
+    struct gossip *gossip = api->options.gossip;
+    enum route_reads reads = request->route->reads;
     bool is_read = response->status == 200 || response->status == 404 || response->status == 409;
 
-    if (!request->route->reads_values || !is_read)
+    if (reads < READS_EVENTS || !is_read)
         return;
-    if (!api_is_set(request, "complete") && !is_complete(api)) {
+    if (!api_is_set(request, "complete") &&
+        !(reads == READS_VALUES ? host_is_complete(gossip) : health_poll_values(gossip))) {
         api_tell_incomplete(response);
         return;
     }
@@ -87,4 +132,35 @@ void api_tell_completeness(struct api *api, const struct api_request *request,
         text_print(&response->notice,
                    "%sthe node is stopped, and other members may have newer values",
                    response->notice.size > 0 ? "; " : "");
+}
+
+void api_handle_bootstrap(struct api *, const struct subject *subject,
+                          const struct api_request *request, struct api_response *response)
+{
+    int result = gossip_bootstrap(subject->gossip);
+
+    if (result == GOSSIP_ERR_EXISTS) {
+        api_answer_error(response, 409, EXIT_NO,
+                         "a member answers, and has more than this node; nothing was changed",
+                         "run `gossip wait caught-up`");
+        return;
+    }
+    if (result == GOSSIP_ERR_FULL) {
+        api_answer_full(subject, response);
+        return;
+    }
+    if (result < 0) {
+        api_answer_failure(response, result);
+        return;
+    }
+    if (request->plain) {
+        text_add(&response->body, result > 0
+                                      ? "the node takes what it has for its cluster's values\n"
+                                      : "the node has had its cluster's values already\n");
+    } else {
+        json_open(&response->body, NULL);
+        json_put_flag(&response->body, "bootstrapped", result > 0);
+        json_close(&response->body);
+    }
+    api_answer(response, request->plain);
 }

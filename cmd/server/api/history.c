@@ -68,7 +68,11 @@ void api_handle_history(struct api *api, const struct subject *subject,
         return;
     error = names_refresh(&history->stream.names, subject->gossip);
     if (error >= 0)
-        error = gossip_history_open(subject->gossip, key, &history->history);
+        error = gossip_history_open_with(subject->gossip,
+                                         &(struct gossip_query){.size = sizeof(struct gossip_query),
+                                                                .key = key,
+                                                                .partial = true},
+                                         &history->history);
     if (api_floor(api).events > 0)
         text_add(&response->notice, "events are pruned here, so older versions may be missing");
     api_answer_stream(&history->stream, error, request->plain ? API_TEXT : API_LINES, response);

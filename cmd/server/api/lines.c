@@ -103,19 +103,19 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
                          const struct gossip_publication *all, struct api_response *response)
 {
     uint64_t ttl_ms = row->ttl_ms ? row->ttl_ms : all->ttl_ms;
-    const struct gossip_publication publication = {.size = sizeof(publication),
-                                                   .key = row->key,
-                                                   .data = row->data,
-                                                   .data_size = row->size,
-                                                   .ttl_ms = row->deletes ? 0 : ttl_ms,
-                                                   .deletes = row->deletes,
-                                                   .context = row->context,
-                                                   .condition = row->condition,
-                                                   .complete = row->condition != GOSSIP_ALWAYS &&
-                                                               all->complete,
-                                                   .seen = all->seen,
-                                                   .received_by = all->received_by,
-                                                   .timeout_ms = all->timeout_ms};
+    const struct gossip_publication publication = {
+        .size = sizeof(publication),
+        .key = row->key,
+        .data = row->data,
+        .data_size = row->size,
+        .ttl_ms = row->deletes ? 0 : ttl_ms,
+        .deletes = row->deletes,
+        .context = row->context,
+        .condition = row->condition,
+        .complete = row->condition != GOSSIP_ALWAYS && all->complete,
+        .seen = row->deletes || row->condition != GOSSIP_ALWAYS ? NULL : all->seen,
+        .received_by = all->received_by,
+        .timeout_ms = all->timeout_ms};
     struct api *api = lines->api;
     uint64_t ticket;
     int error;
@@ -125,6 +125,8 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
         return false;
     }
     error = gossip_publish_with(api->options.gossip, &publication, &ticket);
+    if (error >= 0 && publication.seen)
+        host_see_own_writes(api->options.gossip);
     if (error < 0) {
         lines->refused = api_publish_fault(api, error);
         if (error == GOSSIP_ERR_LIMIT)

@@ -8,17 +8,21 @@
 #include "cmd/server/api/batch.h"
 #include "gossip/library/host.h"
 
-struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
+struct gossip_values *api_open_values(struct api *api, const struct gossip_query *given,
                                       struct api_response *response)
 {
     struct gossip_values *values = NULL;
-    int error = gossip_values_open(api->options.gossip, query, &values);
+    struct gossip_query query = *given;
+    int error;
+
+    query.partial = true; /* api_put_read_off() has judged the request. */
+    error = gossip_values_open(api->options.gossip, &query, &values);
 
     /* A stopped node has no loop that would go on with the index. */
     while (error == GOSSIP_ERR_INDEXING && !api->options.transport) {
         error = gossip_run(api->options.gossip);
         if (error >= 0)
-            error = gossip_values_open(api->options.gossip, query, &values);
+            error = gossip_values_open(api->options.gossip, &query, &values);
     }
     if (error < 0)
         api_answer_failure(response, error);
@@ -117,7 +121,7 @@ struct gets {
 static int next_get(struct api_stream *stream, struct text *ret_line)
 {
     struct gets *gets = (struct gets *)stream;
-    struct gossip_query query = {.size = sizeof(query)};
+    struct gossip_query query = {.size = sizeof(query), .partial = true};
     struct gossip_values *values = NULL;
     size_t count;
     int error;

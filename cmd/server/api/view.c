@@ -32,7 +32,7 @@ struct api_view {
     uint64_t delivery; /* The node's state at the last look. */
     uint64_t revision;
     bool had_values;
-    bool was_early;
+    int verdict; /* Of gossip_values_ready(). */
 };
 
 static int add_plain_key(const struct gossip_change *change, struct text *line)
@@ -200,7 +200,7 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
         view->delivery = gossip_last_delivery(gossip);
         view->revision = values_revision(gossip);
         view->had_values = health_poll_values(gossip);
-        view->was_early = host_is_early(gossip);
+        view->verdict = gossip_values_ready(gossip, GOSSIP_USE_READ, 0);
         view->is_indexing = host_is_indexing(gossip);
         return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
     }
@@ -235,7 +235,7 @@ static bool is_ready(struct api_stream *stream)
     }
     return host_view_has_other_writers(view->view) ||
            view->had_values != health_poll_values(gossip) ||
-           view->was_early != host_is_early(gossip) ||
+           view->verdict != gossip_values_ready(gossip, GOSSIP_USE_READ, 0) ||
            (view->is_indexing && !host_is_indexing(gossip)) ||
            view->delivery != gossip_last_delivery(gossip) ||
            view->revision != values_revision(gossip) || stream->due_ms <= now_ms();
@@ -289,6 +289,9 @@ void api_handle_view(struct api *api, const struct subject *subject,
     view->line_kind =
         api_is_set(request, "no_renewals") ? LINE_OF_VIEW_WITHOUT_RENEWALS : LINE_OF_VIEW;
     view->quiet_ms = api_is_set(request, "no_renewals") ? HEARTBEAT_MS : QUIET_MS;
+    /* A dump has been judged, and may have had a shorter time than the view would take. */
+    if (error >= 0 && (view->is_dump || (api_is_set(request, "partial") && !view->wants_complete)))
+        gossip_view_partial(view->view);
     if (error >= 0 && api_is_set(request, "no_renewals"))
         gossip_view_skip_renewals(view->view);
     if (error == GOSSIP_ERR_INVALID)

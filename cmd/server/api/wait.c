@@ -99,6 +99,8 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
     if (alive == 0) {
         text_print(ret_text, "not %s: no other node answers",
                    wait->condition == &caught_up ? "caught up" : "in step");
+        if (host_has_never_had_values(subject->gossip))
+            text_add(ret_text, ", and this one has never had its cluster's values");
         for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
             if (host_has_stopped(subject->gossip, i)) {
                 text_print(ret_text, ", and %s has stopped", peer.name);
@@ -213,7 +215,7 @@ static bool has_all(const struct subject *subject, const struct api_wait *wait)
     for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
         if (health_of(subject, i, &health))
             return is_in_step(subject, wait) && !health_of_self(subject).lacks_values;
-    return !subject_seeks_cluster(subject);
+    return !subject_seeks_cluster(subject) && !health_of_self(subject).lacks_values;
 }
 
 /* A node that has just started gives its members a moment to answer. */

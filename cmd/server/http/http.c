@@ -243,7 +243,7 @@ static bool receive(void *http, struct connection *connection, const struct requ
             return false;
         if (saving_takes_back(exchange))
             return true;
-        if (exchange->response.retry == RETRY_NONE)
+        if (exchange->response.retry == 0)
             body_forget(exchange);
         exchange->answered = true;
         if (exchange->response.pending)

@@ -101,7 +101,7 @@ static bool has_room(struct exchange *exchange, const char *method)
 {
     const struct api_response *response = &exchange->response;
     struct share *share = http_share(exchange->http);
-    bool holds_keys = response->stream || response->retry != RETRY_NONE;
+    bool holds_keys = response->stream || response->retry != 0;
 
     if (exchange->is_head || strcmp(method, "GET") == 0)
         return response->body.size <= SHARE_BYTES_SMALL || share->bytes < SHARE_BYTES_MAX;

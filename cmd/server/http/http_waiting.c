@@ -17,7 +17,7 @@ enum {
 /* Whether it waits for something else than the results of writes. */
 static bool awaits_state(const struct exchange *exchange)
 {
-    return exchange->response.wait || exchange->response.retry != RETRY_NONE;
+    return exchange->response.wait || exchange->response.retry != 0;
 }
 
 /* Suspends a request that waits. Most publications have their result before the next run, and to
@@ -52,6 +52,9 @@ void waiting_begin(struct exchange *exchange)
     exchange->began_ms = now_ms();
     exchange->deadline_ms = exchange->began_ms +
                             (awaits_state(exchange) ? exchange->response.timeout_ms : UNWATCHED_MS);
+    if (exchange->response.retry != 0)
+        exchange->deadline_ms =
+            exchange->began_ms + api_retry_in_ms(http->api, &exchange->response, 0);
     exchange->link = http->waiting_end;
     *exchange->link = exchange;
     http->waiting_end = &exchange->next;
@@ -133,7 +136,9 @@ static void look(struct exchange *exchange, uint64_t now)
 /* Lets the next run handle a read again that was put off, if it need not wait any longer. */
 static void retry(struct exchange *exchange, uint64_t now)
 {
-    if (now < exchange->deadline_ms && !api_may_retry(exchange->http->api, &exchange->response))
+    exchange->deadline_ms =
+        now + api_retry_in_ms(exchange->http->api, &exchange->response, now - exchange->began_ms);
+    if (now < exchange->deadline_ms)
         return;
     api_response_clear(&exchange->response);
     exchange->answered = false;
@@ -179,7 +184,7 @@ void waiting_wake(struct http *http)
         next = exchange->next;
         if (exchange->response.wait)
             look(exchange, now);
-        else if (exchange->response.retry != RETRY_NONE)
+        else if (exchange->response.retry != 0)
             retry(exchange, now);
         else if (exchange->is_suspended && now >= exchange->deadline_ms)
             watch(exchange);

@@ -77,7 +77,12 @@ enum checker_excuse {
 
 const char *checker_excuse_name(enum checker_excuse excuse);
 
+/* The rows of the table in docs/explanation/values.md; 0 for a node that has its values. */
+enum checker_row { ROW_READY, ROW_NEW, ROW_CATCHING_UP, ROW_CUT_OFF, ROW_OUT, ROWS };
+
 struct checker_stats {
+    uint64_t reads_by_row[ROWS];
+    uint64_t deletes_by_row[ROWS];
     uint64_t checks;               /* Comparisons that could have failed. */
     uint64_t forks_past_strangers; /* Of restorable nodes that did not know who had their events. */
     uint64_t events;
@@ -183,6 +188,22 @@ void checker_set_forced(struct checker *checker, bool is_forced, bool is_jammed,
  * ready. */
 void checker_set_full(struct checker *checker, bool is_full);
 void checker_set_lacking(struct checker *checker, unsigned node, bool lacks_values);
+
+/* What else decides the row of a node. */
+struct checker_standing {
+    bool is_out;
+    bool is_full;
+    bool hears_peer; /* Or has heard one so lately that it must wait. */
+    bool had_peer;   /* That was so before the present batch. */
+    uint64_t running_ms;
+};
+
+/* node has answered gossip_values_ready() for a read; is asked for a plain delete; saves such a
+ * delete, or a conditional write, and has lacked its values throughout the batch. */
+void checker_read_verdict(struct checker *checker, unsigned node, struct checker_standing standing,
+                          int verdict);
+void checker_note_delete(struct checker *checker, unsigned node, struct checker_standing standing);
+void checker_acted(struct checker *checker, unsigned node, struct checker_standing standing);
 
 /* Whether the node's process must export all events that a floor removes; and that it has written
  * an export. */

@@ -389,7 +389,7 @@ static void judge_put(const struct ending *ending, unsigned number, uint32_t put
 static int read_shown(struct ending *ending, const struct node_record *node, struct gossip *gossip)
 {
     static const struct gossip_query all = {
-        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values = NULL;
     int found = gossip_values_open(gossip, &all, &values);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "gossip/format/frame.h"
+#include "gossip/library/host.h"
 
 /* Some events and their past. The two differ only where events are contested: there the result
  * depends on the branch that a clock means, and on when the node has learnt of the cut. */
@@ -442,7 +443,7 @@ void checker_refused(struct checker *checker, unsigned number,
         checker->stats.refused_early++;
         /* A condition gives up only at its limit, or after a minute in which nothing has come. */
         has_reason =
-            is_conditional
+            host_acts_on_values(publication)
                 ? waited_ms >= (publication->timeout_ms > 0 ? publication->timeout_ms : 60000)
                 : !held_seen;
         break;

@@ -34,6 +34,8 @@ static int walk_record(void *context, const struct gossip_record *record)
     if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes == NULL) {
         if (strcmp(record->as.meta.name, "boot") == 0)
             walk->boot = record->as.meta.number;
+        if (strcmp(record->as.meta.name, "stage") == 0)
+            node->is_filled = record->as.meta.number >= FILL_DONE;
         if (strcmp(record->as.meta.name, "cloned") == 0)
             walk->has_yielded = record->as.meta.number != 0;
         if (strcmp(record->as.meta.name, "hlc") == 0)
@@ -168,7 +170,10 @@ static int walk_event(void *context, const struct gossip_record *record)
 static int walk_store(struct walk *walk, struct gossip_store *store)
 {
     struct checker *checker = walk->checker;
-    int error = store->ops->load(store, walk_record, walk);
+    int error;
+
+    checker->nodes[walk->number].is_filled = false;
+    error = store->ops->load(store, walk_record, walk);
     struct node_record *node = &checker->nodes[walk->number];
     struct floor_marks marks = {0};
 

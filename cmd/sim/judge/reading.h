@@ -17,7 +17,10 @@ struct reading {
     struct text writes; /* Names the event of each value. */
     char *context;
     char *problem; /* Why the node has shown nothing, safe for a terminal. NULL: it has answered. */
+    bool is_put_off; /* The problem is READING_PUT_OFF: a user's read would wait. */
 };
+
+#define READING_PUT_OFF "it waits for its cluster's values"
 
 /* Makes a reading without values. key is copied. reading_destroy() takes NULL. */
 struct reading *reading_create(unsigned node, const char *key);

@@ -23,6 +23,7 @@ static struct reading *read_at(struct play *play, unsigned line, unsigned node, 
         reading_fail(reading, "it does not run");
     if (reading->problem)
         play->asked.is_unanswered = true;
+    play->asked.is_put_off |= reading->is_put_off;
     return reading;
 }
 
@@ -276,6 +277,14 @@ static void expect(struct play *play, const struct statement *statement, bool is
     bool passed = judge_now(play, statement, &witness);
     bool is_open;
 
+    /* As a user's read would, it waits for the node. That counts against a `within`. */
+    if (asked->is_put_off && !passed && !play->failed &&
+        (asked->is_staying ? play_now(play) < asked->end_ms
+                           : !statement->is_within && play_now(play) < asked->settle_ms)) {
+        asked->is_settling = !asked->is_staying;
+        text_clear(&witness);
+        return;
+    }
     if (is_first)
         asked->was_true_at_once = passed;
     if (statement->is_within && !asked->is_staying)
@@ -320,7 +329,7 @@ void play_look(struct play *play)
                 (!asked->is_unanswered && play->stage->journal->version == asked->version))) {
         return;
     }
-    asked->is_unanswered = false;
+    asked->is_unanswered = asked->is_put_off = false;
     if (statement->kind == STATEMENT_GET)
         asked->is_waiting = !get(play, statement);
     else

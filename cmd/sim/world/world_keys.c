@@ -23,7 +23,7 @@ int world_read_during_sync(void *context, int (*sync)(void *file), void *file)
     struct world_node *node = context;
     struct world *world = node->world;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
-    struct gossip_query query = {.size = sizeof(query)};
+    struct gossip_query query = {.size = sizeof(query), .partial = true};
     struct gossip_values *values = NULL;
 
     if (world->options.keys == 0 || node->state != WORLD_UP || node->gossip == NULL ||

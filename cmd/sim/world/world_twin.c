@@ -24,6 +24,11 @@ static bool write_twin(struct twin *base, const struct gossip_author_record *aut
     return true;
 }
 
+/* A virtual machine has room for one twin only. */
+static void remove_others(struct twin *, const struct gossip_author_record *)
+{
+}
+
 static void close_twin(struct twin *base)
 {
     (void)base;
@@ -31,7 +36,7 @@ static void close_twin(struct twin *base)
 
 struct twin *world_twin(struct world_node *node)
 {
-    static const struct twin_ops ops = {read_twin, write_twin, close_twin};
+    static const struct twin_ops ops = {read_twin, write_twin, remove_others, close_twin};
 
     if (node->twin.base.ops == NULL || node->twin.reboots != node->reboots)
         node->twin = (struct world_twin){.base.ops = &ops, .reboots = node->reboots};

@@ -32,13 +32,19 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
 {
     struct world_node *node = &world->nodes[number];
     struct gossip_values *values = NULL;
+    struct gossip_query partial = *query;
     int error;
 
     if (!world_can_read(node))
         return false;
-    error = gossip_values_open(node->gossip, query, &values);
+    partial.partial = true;
+    error = gossip_values_open(node->gossip, &partial, &values);
     if (error >= 0 && world_checker_of(node) != NULL) {
         world_tell_readiness(node);
+        checker_read_verdict(world->checker, number, world_standing(node),
+                             readiness_admit(node->gossip->node, GOSSIP_USE_READ,
+                                             readiness_has_values(node->gossip->node),
+                                             node->gossip->node->readiness.stage >= FILL_DONE));
         error = checker_read_values(world->checker, number, query, values);
     }
     if (error >= 0 && ret_context != NULL)
@@ -93,7 +99,7 @@ void world_read_all(struct world *world)
 static bool trace_values(struct world_node *node, struct trace *trace)
 {
     static const struct gossip_query all = {
-        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values = NULL;
     int found = gossip_values_open(node->gossip, &all, &values);

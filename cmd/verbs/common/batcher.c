@@ -118,7 +118,8 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
     question.size = row->size;
     question.context = row->context;
     question.received_by = received_by;
-    question.is_conditional = row->condition != GOSSIP_ALWAYS;
+    question.seen = is_plain_put(row) ? batcher->seen : NULL;
+    question.is_conditional = row->condition != GOSSIP_ALWAYS || (row->deletes && !row->context);
     question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
     ask_add(&question, "key", row->key);
     ask_add_number(&question, "ttl_ms", row->ttl_ms);
@@ -155,6 +156,7 @@ static enum exit_code request_batch(struct batcher *batcher, struct text *ret_an
     question.body = room_text(&body);
     question.size = body.size;
     question.whole = true;
+    question.seen = batcher->seen;
     question.is_conditional = !has_only_puts;
     ask_add_number(&question, "deletes", !has_only_puts);
     ask_add_number(&question, "conditions", !has_only_puts);

@@ -47,6 +47,7 @@ struct batcher {
     struct ask question; /* What each request has, such as retry_ms and unsure. */
     enum exit_code (*take)(void *taker, const struct batcher_result *result);
     void *taker;
+    const char *seen; /* A cursor for the plain puts; or NULL. */
 
     bool is_unbatched; /* Each row goes alone. The caller may set this. */
     uint64_t written;

@@ -9,11 +9,12 @@
 #include "cmd/verbs/common/ask.h"
 
 /* The option --timeout, for a struct whose field question is a struct ask. */
-#define KEYED_TIMEOUT_OPTION(type, what)                                                           \
+#define KEYED_TIMEOUT_OPTION(type)                                                                 \
     {.name = "timeout",                                                                            \
      .value = "TIME",                                                                              \
      ASK_TIMEOUT(type),                                                                            \
-     .text = "how long to wait while " what " (default 10s)"}
+     .text = "how long to wait while the node indexes its keys (default 10s), or lacks its "       \
+             "values (default: as long as they keep coming)"}
 
 /* Reads an option whose value is the start of a key. */
 option_reader keyed_read_prefix;

@@ -553,6 +553,7 @@ static enum exit_code find_now(struct watch *watch)
     code = ask(&(struct ask){.method = "GET",
                              .path = "/v1/clock",
                              .arguments = {{"token", "1"}},
+                             .wants_complete = !watch->is_partial,
                              .plain = true,
                              .quiet = true,
                              .outlasts = watch->reconnects,

@@ -25,6 +25,7 @@ struct watch {
     bool is_short;
     bool reconnects;
     bool is_strict;
+    bool is_partial;
     struct program program;
     int signals;
     int changes; /* With --reconnect and a directory: readable when a node may have started. Or -1.

@@ -113,7 +113,9 @@ enum exit_code delete_prefix(const struct command_line *line,
     const struct ask listing = {.method = "GET",
                                 .path = "/v1/view",
                                 .arguments = {{"prefix", deletion->prefix}, {"dump", "1"}},
-                                .retry_ms = deletion->retry_ms};
+                                .retry_ms = deletion->retry_ms,
+                                .has_limit = deletion->has_limit,
+                                .wants_complete = !deletion->only_checks};
     struct deleting deleting = {.json = line->json};
     enum exit_code code;
 

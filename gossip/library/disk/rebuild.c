@@ -32,8 +32,10 @@ int rebuild_make_node(struct gossip *gossip, uint64_t boot_count, const struct l
     if (error >= 0)
         error = gossip_node_create(&config, &gossip->node);
     gossip_wipe(config.seed, sizeof(config.seed));
-    if (error >= 0)
-        room_brief(gossip);
+    if (error < 0)
+        return error;
+    gossip->twin.is_of_copy |= (gossip->node->amnesia.evidence & GOSSIP_EVIDENCE_MOVED) != 0;
+    room_brief(gossip);
     return error;
 }
 

@@ -7,7 +7,7 @@
 #include "gossip/library/host.h"
 #include "gossip/publish/epoch.h"
 
-enum { TWIN_RETRY_MS = 60000 };
+enum { TWIN_RETRY_MS = 60000, TWIN_REFRESH_MS = 1000 };
 
 int side_file_write(struct gossip *gossip, bool is_saved)
 {
@@ -48,17 +48,21 @@ void side_file_write_twin(struct gossip *gossip, bool is_saved)
     struct twin_range range = {is_saved ? own->stored.have : own->saved, own->stored.have};
     struct own_twin *twin = &gossip->twin;
     bool had_failed = twin->has_failed;
+    bool is_other = memcmp(twin->author, own->stored.id, GOSSIP_ID_SIZE) != 0;
 
     if (twin->place == NULL || gossip->is_start_unsaved || !epoch_has_all_events(gossip->node))
         return;
-    if (had_failed ? gossip->node->now_ms < twin->retry_ms
-                   : memcmp(twin->author, own->stored.id, GOSSIP_ID_SIZE) == 0 &&
-                         twin->range.least == range.least && twin->range.most == range.most)
+    if (gossip->node->now_ms < twin->retry_ms &&
+        (had_failed ||
+         (!is_other && twin->range.least == range.least && twin->range.most == range.most)))
         return;
-    twin->retry_ms = gossip->node->now_ms + TWIN_RETRY_MS;
     memcpy(twin->author, own->stored.id, GOSSIP_ID_SIZE);
     twin->range = range;
     twin->has_failed = !twin->place->ops->write(twin->place, &own->stored, range);
+    twin->retry_ms = gossip->node->now_ms + (twin->has_failed ? TWIN_RETRY_MS : TWIN_REFRESH_MS);
+    /* The twin of an earlier epoch would vouch for a snapshot from that epoch. */
+    if (is_other && gossip->node->amnesia.is_minted && !twin->is_of_copy)
+        twin->place->ops->remove_others(twin->place, &own->stored);
     if (!had_failed && side_file_lacks_twin(gossip))
         notice_push_kind(gossip, GOSSIP_NOTICE_NO_TWIN);
 }

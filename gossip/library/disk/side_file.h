@@ -19,7 +19,8 @@ struct own_twin {
     uint8_t author[GOSSIP_ID_SIZE];
     struct twin_range range;
     bool has_failed;
-    uint64_t retry_ms; /* After a failure. */
+    bool is_of_copy;   /* The store was copied, and its original may need its own twin. */
+    uint64_t retry_ms; /* When to write it again, although nothing has changed. */
 };
 
 /* Call this too before a save, and after it before anybody sees its events. A failure costs an

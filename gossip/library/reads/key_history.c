@@ -79,10 +79,25 @@ static int find_kept(struct gossip_history *history)
 
 int gossip_history_open(struct gossip *gossip, const char *key, struct gossip_history **ret_history)
 {
-    const struct gossip_query query = {.size = sizeof(query), .key = key};
-    struct gossip_history *history = calloc(1, sizeof(*history));
-    int error =
-        history == NULL ? GOSSIP_ERR_NOMEM : gossip_values_open(gossip, &query, &history->kept);
+    return gossip_history_open_with(
+        gossip, &(struct gossip_query){.size = sizeof(struct gossip_query), .key = key},
+        ret_history);
+}
+
+int gossip_history_open_with(struct gossip *gossip, const struct gossip_query *given,
+                             struct gossip_history **ret_history)
+{
+    struct gossip_history *history;
+    struct gossip_query query;
+    const char *key;
+    int error;
+
+    if (!options_read(&query, sizeof(query), sizeof(query), given))
+        return GOSSIP_ERR_INVALID;
+    key = query.key;
+    query = (struct gossip_query){.size = sizeof(query), .key = key, .partial = query.partial};
+    history = calloc(1, sizeof(*history));
+    error = history == NULL ? GOSSIP_ERR_NOMEM : gossip_values_open(gossip, &query, &history->kept);
 
     if (error >= 0) {
         history->gossip = gossip;

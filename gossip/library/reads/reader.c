@@ -207,6 +207,7 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
 
     if (error >= 0 && after != NULL && strcmp(after, "now") == 0) {
         error = cursor_pass_until(&reader->cursor, gossip, gossip->node->delivery);
+        reader->awaits_now = host_admit(gossip, GOSSIP_USE_ACT) < 0;
     } else if (error >= 0 && after != NULL) {
         error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, after, &cursor, NULL);
         if (error >= 0)
@@ -445,11 +446,36 @@ void reader_identify(struct gossip_reader *reader)
     write_id(reader->gossip, &reader->copy.record, &frame, &reader->notes);
 }
 
+/* Passes what others have written, once the node has it. INDEXING until then. */
+static int find_now(struct gossip_reader *reader)
+{
+    struct gossip *gossip = reader->gossip;
+    struct cursor now = {0};
+    int error = gossip_values_ready(gossip, GOSSIP_USE_ACT, 0);
+
+    if (error >= 0)
+        error = cursor_pass_until(&now, gossip, gossip->node->delivery);
+    if (error >= 0)
+        error = cursor_reserve(&reader->cursor, gossip);
+    for (uint32_t i = 0; error >= 0 && i < gossip->node->authors.count; i++) {
+        if (gossip->node->authors.items[i]->in_run.first_written == 0)
+            reader->cursor.passed[i] = now.passed[i];
+    }
+    cursor_clear(&now);
+    if (error >= 0)
+        error = reader_find_start(reader);
+    reader->shown = reader->after;
+    reader->awaits_now = error < 0;
+    return error;
+}
+
 int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_event)
 {
     struct gossip_event event = {0};
     int found = reserve(reader);
 
+    if (found >= 0 && reader->awaits_now && (found = find_now(reader)) < 0)
+        return found == GOSSIP_ERR_INDEXING ? 0 : found;
     if (reader->runs != reader->gossip->runs)
         reader->keep_from = reader->shown + 1;
     reader->runs = reader->gossip->runs;
@@ -477,7 +503,8 @@ const char *gossip_reader_key(const struct gossip_reader *reader)
 
 const char *gossip_reader_cursor(struct gossip_reader *reader)
 {
-    return cursor_write_text(&reader->cursor, reader->gossip, reader->text);
+    return reader->awaits_now ? "now"
+                              : cursor_write_text(&reader->cursor, reader->gossip, reader->text);
 }
 
 /* ---- Tokens. ---- */

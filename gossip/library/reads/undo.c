@@ -48,7 +48,7 @@ static enum undo_obstacle obstacle_of(const struct gossip_node *node, struct und
 /* Both readings begin at some key. Each step moves them to its own. */
 static int open_readings(struct undo *undo)
 {
-    struct gossip_query query = {.size = sizeof(query), .key = "-"};
+    struct gossip_query query = {.size = sizeof(query), .key = "-", .partial = true};
     int error = gossip_values_open(undo->gossip, &query, &undo->old);
 
     query.with_deletes = true;

@@ -7,15 +7,12 @@
 #include "gossip/base/least.h"
 #include "gossip/history/once.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/host.h"
 #include "gossip/sync/progress/readiness.h"
 
-/* Without a limit of the caller, a write gives up when nothing has arrived for so long. Readiness
- * has the same patience with a peer. */
-enum { STALL_MS = 60000 };
-
-static bool is_conditional(const struct publication *publication)
+static bool acts_on_values(const struct publication *publication)
 {
-    return publication->terms != NULL && publication->terms->is_conditional &&
+    return publication->terms != NULL && publication->terms->acts_on_values &&
            !publication->follows_leaving;
 }
 
@@ -34,7 +31,7 @@ static uint64_t end_ms(const struct gossip *gossip, const struct publication *pu
     const struct conditions *conditions = &gossip->conditions;
 
     if (publication->due_ms == UINT64_MAX)
-        return most(publication->asked_ms, conditions->moved_ms) + STALL_MS;
+        return most(publication->asked_ms, gossip->inflow.moved_ms) + STALL_MS;
     if (publication->terms->needs_values || publication->terms->never_holds ||
         publication->due_ms == 0)
         return publication->due_ms;
@@ -47,7 +44,7 @@ static uint64_t end_ms(const struct gossip *gossip, const struct publication *pu
 static uint64_t wait_end_ms(const struct gossip *gossip, const struct publication *publication,
                             uint64_t judged_ms)
 {
-    if (!is_conditional(publication) || readiness_excuses(gossip->node, publication->terms))
+    if (!acts_on_values(publication) || readiness_excuses(gossip->node, publication->terms))
         return 0;
     return least(end_ms(gossip, publication),
                  publication->terms->needs_values ? UINT64_MAX : judged_ms);
@@ -64,7 +61,7 @@ static bool may_get_values(const struct gossip *gossip)
 
 bool conditions_hold_back(const struct gossip *gossip, const struct publication *publication)
 {
-    return is_conditional(publication) && may_get_values(gossip) &&
+    return acts_on_values(publication) && may_get_values(gossip) &&
            gossip->node->now_ms <
                wait_end_ms(gossip, publication, readiness_judges_from_ms(gossip->node));
 }
@@ -72,12 +69,8 @@ bool conditions_hold_back(const struct gossip *gossip, const struct publication 
 static void note_progress(struct gossip *gossip)
 {
     struct conditions *conditions = &gossip->conditions;
-    uint64_t progress = gossip->past.delivered + gossip->saved.delivered - gossip->past.published -
-                        gossip->saved.published + host_transfer(gossip).bytes;
 
-    if (progress != conditions->progress)
-        conditions->moved_ms = gossip->node->now_ms;
-    conditions->progress = progress;
+    (void)host_values_patience_ms(gossip, 0); /* It notes what has arrived. */
     if (conditions->is_paused)
         conditions->paused_ms = gossip->node->now_ms;
     conditions->is_paused = is_paused(gossip);
@@ -195,7 +188,7 @@ static void refuse_overdue(struct gossip *gossip)
 
     bonds_begin(&earlier, gossip->waiting);
     for (struct publication *at = gossip->first, *next; at != NULL; at = next) {
-        bool is_limited = is_conditional(at) && at->due_ms != UINT64_MAX && !at->is_repeat &&
+        bool is_limited = acts_on_values(at) && at->due_ms != UINT64_MAX && !at->is_repeat &&
                           !is_bound(&earlier, at, BOND_CLIENT) &&
                           (is_starting || must_follow(&earlier, at));
 
@@ -294,7 +287,7 @@ bool conditions_withdraw(struct gossip *gossip, uint64_t ticket, size_t count)
 
         next = at->next;
         left -= is_meant;
-        if (!is_meant || !is_conditional(at)) {
+        if (!is_meant || !acts_on_values(at)) {
             before = at;
             continue;
         }

@@ -1,6 +1,6 @@
 /*
- * Conditional writes that wait in the queue until the node has its values.
- * sync/progress/readiness.h says when a condition may be judged. This module lets the writes of
+ * Conditional writes and deletes that wait in the queue until the node has its values.
+ * sync/progress/readiness.h says when they may be carried out. This module lets the writes of
  * other clients pass, and ends a wait that takes too long.
  */
 #ifndef GOSSIP_CONDITIONS_H
@@ -17,8 +17,6 @@ struct conditions {
     uint64_t judged_ms; /* and readiness_judges_from_ms(). */
     bool has_waiting;
     uint64_t due_ms;    /* When a wait may end by time. */
-    uint64_t progress;  /* A number that changes while events or a floor arrive, */
-    uint64_t moved_ms;  /* and when it last did. */
     bool is_paused;     /* The node has just started and has no peer, so timeouts do not run. */
     uint64_t paused_ms; /* When that was last so. */
 };

@@ -43,9 +43,15 @@
  *   1. While a peer is ahead of us, the node lacks values.
  *   2. A peer whose events never come is overruled by any peer that we have reached.
  *   3. A peer that has not said what it has postpones the verdict, for a minute without progress.
- *   4. A node that has never had all values is ready only while it has nobody to ask.
+ *   4. A node that has never had all values is ready only while it has nobody to ask, and never if
+ *      it was made to join a cluster. The founder of a cluster is DONE from the beginning.
  *   5. A node that has had them is ready when it has reached a peer, or when nobody has answered
  *      within options.alone_after_ms.
+ *
+ * WHAT PROGRAMS MAY DO
+ *
+ * readiness_admit() decides that for reads, and readiness_may_judge() for writes. All interfaces
+ * ask these two. docs/explanation/values.md has their table.
  *
  * readiness_check() asserts that the stage never goes back, that only a filled node settles, and
  * that the supply fits its reason.
@@ -54,6 +60,11 @@
 #define GOSSIP_READINESS_H
 
 #include "gossip/state/state.h"
+#include "gossip/values.h"
+
+/* The names of our meta records. */
+#define READINESS_STAGE  "stage"
+#define READINESS_JOINER "joiner"
 
 /* What a verdict needs to know of one answering peer that keeps events. */
 struct peer_facts {
@@ -85,8 +96,9 @@ enum peer_weight readiness_weigh(const struct peer_facts *peer);
 void readiness_load(struct gossip_node *node, const struct gossip_meta_record *meta);
 void readiness_start(struct gossip_node *node, bool is_offline);
 
-/* Notes that this new node has created its cluster. Returns the record to save for later starts. */
-struct gossip_record readiness_become_founder(struct gossip_node *node);
+/* Call these when the store has the stage FILL_DONE, or the mark of a joiner. */
+void readiness_note_bootstrap(struct gossip_node *node);
+void readiness_note_joiner(struct gossip_node *node);
 
 /* Writes our stage into the nonce of an exchange, and reads that of a peer. */
 void readiness_tell(const struct gossip_node *node, const struct peer *peer,
@@ -97,19 +109,21 @@ void readiness_note_opening(struct gossip_node *node, struct peer *peer,
 /* The verdict. A node also lacks values while it takes the floor of an answering peer. */
 bool readiness_has_values(const struct gossip_node *node);
 
-/* From when a node that lacks its values judges conditions all the same, because no peer has
- * answered for options.alone_after_ms. UINT64_MAX while one answers. */
+/* From when a node that lacks its values acts on them all the same, because no peer has answered
+ * for options.alone_after_ms. UINT64_MAX while one answers, or if it has never had them. */
 uint64_t readiness_judges_from_ms(const struct gossip_node *node);
 
-/* Whether this conditional write need not wait for values. A store that is above its limit can get
+/* Whether this write need not wait for values. A store that is above its limit can get
  * none until deletes have made room. */
 bool readiness_excuses(const struct gossip_node *node, const struct publish_terms *terms);
 
-/* Whether the condition of a write may be judged now; true if it has none. terms may be NULL. */
+/* Whether a write may be carried out now, as far as values are concerned. terms may be NULL. */
 bool readiness_may_judge(const struct gossip_node *node, const struct publish_terms *terms);
 
-/* Whether the node is new, and in the first seconds in which its values may still come. */
-bool readiness_is_early(const struct gossip_node *node);
+/* As gossip_values_ready(). USE_AT_ONCE is for a call that cannot wait for a moment. */
+#define USE_AT_ONCE ((enum gossip_use)0)
+int readiness_admit(const struct gossip_node *node, enum gossip_use use, bool has_values,
+                    bool is_filled);
 
 int readiness_time(struct gossip_node *node);
 uint64_t readiness_deadline(const struct gossip_node *node);

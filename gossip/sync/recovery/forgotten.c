@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/history/coverage.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 
-enum { DIGITS_SIZE = 8 };
+enum { DIGITS_SIZE = 8, POSSIBLE = 1, CERTAIN = 2, REPORTED_PERIODS = 10 };
 
 static const char name[] = "forgotten";
 
@@ -21,6 +23,7 @@ void forgotten_load(struct gossip_node *node, const struct gossip_meta_record *m
     if (!forgotten_is_in(meta))
         return;
     node->forgotten.is_open = true;
+    node->forgotten.is_certain = meta->size > 0 && meta->bytes[0] == CERTAIN;
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];
 
@@ -32,7 +35,11 @@ void forgotten_load(struct gossip_node *node, const struct gossip_meta_record *m
 
 void forgotten_begin(struct gossip_node *node)
 {
-    node->forgotten = (struct forgotten){.is_open = true, .has_begun = true};
+    bool is_certain = (node->forgotten.is_open && node->forgotten.is_certain) ||
+                      node->amnesia.evidence == GOSSIP_EVIDENCE_SIDE;
+
+    node->forgotten =
+        (struct forgotten){.is_open = true, .has_begun = true, .is_certain = is_certain};
     for (size_t i = 0; i < node->peers.count; i++)
         node->peers.items[i]->is_compared = false;
 }
@@ -47,7 +54,7 @@ int forgotten_save(struct gossip_node *node)
     writer_reserve(&record, 1 + node->peers.current_count * DIGITS_SIZE);
     if (record.failed)
         return GOSSIP_ERR_NOMEM;
-    write_fixed(&record, 1, 1);
+    write_fixed(&record, node->forgotten.is_certain ? CERTAIN : POSSIBLE, 1);
     for (size_t i = 0; i < node->peers.current_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.current[i]];
 
@@ -65,9 +72,18 @@ bool forgotten_may_be_at(const struct gossip_node *node, const struct peer *peer
 }
 
 /* Whether we have all that peer had at some time in this run. It must also have our records, or it
- * might know a member that we have forgotten. */
+ * might know a member that we have forgotten. A member out of our reach counts once a neighbour
+ * that is in step with us has heard it for a while. */
 static bool has_compared(const struct gossip_node *node, const struct peer *peer)
 {
+    if (presence_is_reported(node, peer)) {
+        const struct peer *informant = node->peers.items[peer->reported.informant];
+
+        if (informant->in_step && !coverage_is_limited(informant) && peer->holdings.is_known &&
+            peer->reported.heard_ms >=
+                node->lasting.start.ms + node_periods(node, REPORTED_PERIODS))
+            return true;
+    }
     return peer->absence.was_in_step ||
            (peer->goal.reached > 0 && peer->holdings.records == node->records.count);
 }

@@ -6,7 +6,8 @@
  * back. So the node compares itself with each member, and saves how far it has come.
  *
  * The meta record "forgotten" is the number 0 if no member is in question. Otherwise it is a byte
- * 1, followed by the first 8 bytes of the key of each member that has been compared.
+ * 1, or 2 after a rollback in place, followed by the first 8 bytes of the key of each member that
+ * has been compared.
  */
 #ifndef GOSSIP_FORGOTTEN_H
 #define GOSSIP_FORGOTTEN_H

@@ -1,0 +1,24 @@
+/* The members that a store knows, which `restore` carries over into the store that replaces it. */
+#ifndef GOSSIP_CMD_KEPT_MEMBERS_H
+#define GOSSIP_CMD_KEPT_MEMBERS_H
+
+#include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+
+struct kept_members {
+    struct text records; /* Certificates, evictions and renewals, each after its size_t size. */
+    struct text peers;   /* Of struct gossip_peer_record. */
+};
+
+/* Reads what can be read of the directory's store, which the caller has locked. Warns of a failure.
+ */
+void kept_members_read(const struct directory *directory, struct kept_members *ret_kept);
+
+/* Gives the records to the directory's present store, if it lacks a member. The node verifies them
+ * as it does those of a peer. */
+enum exit_code kept_members_give(const struct directory *directory,
+                                 const struct kept_members *kept);
+
+void kept_members_clear(struct kept_members *kept);
+
+#endif
