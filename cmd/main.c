@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cmd/args/command.h"
+#include "cmd/base/secrets.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/ticker.h"
 #include "cmd/verbs/common/request.h"
@@ -59,7 +60,7 @@ int main(int argc, char **argv)
 {
     enum exit_code code;
 
-    if (!fill_descriptors())
+    if (!secrets_leave_command_line(argv + 1) || !fill_descriptors())
         return EXIT_MEMORY;
     if (MUSEUM_IS_BUILT && !museum_choose(&argc, argv))
         return EXIT_USAGE;

@@ -93,7 +93,8 @@ enum gossip_limit {
     GOSSIP_HELLOS_PER_SECOND = 32,     /* How many more each second. */
     GOSSIP_STRANGERS_PER_SECOND = 100, /* Hellos with new certificates, of all senders. */
 
-    /* Bytes of events that we read to answer one member: at once, and how many more each second. */
+    /* Bytes of events that we read to answer one member: at once, and how many more each second.
+     * A new member without a limit gets a day's budget of bytes besides. */
     GOSSIP_ANSWERS_BYTES = 1073741824,
     GOSSIP_ANSWERS_PER_SECOND = 16777216,
     /* Digests and walks that we handle for one member: at once, and how many more each second. Each

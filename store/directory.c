@@ -220,6 +220,27 @@ bool directory_needs_inviter(const char *text, struct gossip_store *store)
            !directory_has_met(store);
 }
 
+static bool has_file(const char *path, const char *name)
+{
+    char file[PATH_MAX];
+
+    return snprintf(file, sizeof(file), "%s/%s", path, name) < PATH_MAX && access(file, F_OK) == 0;
+}
+
+/* A store of 0.13.0, or one that was lost and made anew, does not say that its node was made to
+ * join. The node's other files do. */
+static int find_joiner(const char *path, bool is_running, struct gossip *gossip)
+{
+    int error;
+
+    if (!host_lacks_stage(gossip) ||
+        !(has_file(path, DIRECTORY_INVITER) ||
+          (gossip_last_delivery(gossip) == 0 && !has_file(path, DIRECTORY_CLUSTER))))
+        return GOSSIP_OK;
+    error = host_note_joiner(gossip, is_running);
+    return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error; /* The next start finds it again. */
+}
+
 int directory_start(const char *path, struct gossip_options options, struct complaint *complaint,
                     struct gossip_saver **ret_saver, struct gossip **ret_gossip)
 {
@@ -233,6 +254,10 @@ int directory_start(const char *path, struct gossip_options options, struct comp
         options.saver = *ret_saver;
     if (error == GOSSIP_OK)
         error = create_for_owner(&options, owner_of(path), ret_gossip);
+    if (error == GOSSIP_OK && (error = find_joiner(path, options.transport, *ret_gossip)) < 0) {
+        gossip_destroy(*ret_gossip);
+        *ret_gossip = nullptr;
+    }
     return error == GOSSIP_OK ? error
                               : explain_start(path, !(store->ops->abilities & GOSSIP_STORE_EVENTS),
                                               store->ops->explain(store), error, complaint);

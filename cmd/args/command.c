@@ -10,6 +10,7 @@
 #include "cmd/args/defaults.h"
 #include "cmd/args/nearest.h"
 #include "cmd/args/service.h"
+#include "cmd/base/secrets.h"
 #include "store/base/explanation.h"
 #include "cmd/base/text.h"
 #include "gossip/base/hex.h"
@@ -32,6 +33,7 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
+    secrets_hide(message);
     if (line->file && *line->file)
         text_print(&escaped, "%s, line %zu: ", line->file, line->line_number);
     text_add_escaped(&escaped, message, strlen(message), TEXT_ESCAPE_TERMINAL);
@@ -141,12 +143,38 @@ static bool refuse_ambiguous(struct command_line *line, const char *word)
     return count > 1;
 }
 
+/* A name or an address gets into logs and the status, so a secret must not pass for one. option is
+ * NULL for an argument. */
+static bool refuse_secret(struct command_line *line, const struct command_option *option,
+                          const char *word, bool takes_invitation)
+{
+    static const char *const advice[] = {
+        [SECRET_INVITATION] = "an invitation, which is a secret; make a node of it with `gossip "
+                              "join -`, and run that with `gossip node`",
+        [SECRET_KEY] = "the text of a key, which is a secret; name its file instead, as in "
+                       "--cluster cluster.key",
+        [SECRET_PAGE] = "the URL of a live page, which is a secret; open it in a browser",
+        [SECRET_TOKEN] = "an API token, which is a secret; a client takes it from "
+                         "GOSSIP_API_TOKEN, and a node from the file of --api-tokens"};
+    enum secret_kind kind = secrets_find(word);
+
+    /* The URL of a hub may have such a query too. */
+    if (kind == SECRET_NONE || (kind == SECRET_PAGE && strncmp(word, "ws", 2) == 0) ||
+        (kind == SECRET_INVITATION && takes_invitation))
+        return false;
+    command_line_refuse(line, "%s%s has %s", option ? "--" : "an argument",
+                        option ? option->name : "", advice[kind]);
+    return true;
+}
+
 static void refuse_option(struct command_line *line, const char *word)
 {
     const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
     bool is_prefix = strstr(word, "-prefix") || strstr(word, "-recurse");
 
-    if (!find_named(line, word) && refuse_ambiguous(line, word))
+    /* The messages below may cut a word, and a part of a secret is not recognized. */
+    if (refuse_secret(line, nullptr, word, false) ||
+        (!find_named(line, word) && refuse_ambiguous(line, word)))
         return;
     if (word[1] != '-' && find_exact(line->command, word + 1, strlen(word + 1)))
         command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
@@ -178,6 +206,8 @@ void command_line_set(struct command_line *line, const struct command_option *op
     size_t index = command_option_index(line->command, option);
     const char *before = line->values[index];
 
+    if (value && refuse_secret(line, option, value, option->takes_invitation))
+        return;
     if (index < COMMAND_OPTIONS_MAX)
         line->given |= UINT64_C(1) << index;
     if (before && value && !option->repeats && strcmp(before, value) != 0)
@@ -229,6 +259,10 @@ bool command_line_next(struct command_line *line)
         if (has_options && strcmp(word, "--") == 0) {
             has_options = false;
         } else if (!has_options || word[0] != '-' || word[1] == '\0') {
+            /* Keys and values are the user's own business. */
+            if (!line->command->takes_text &&
+                refuse_secret(line, nullptr, word, line->command->takes_invitation))
+                break;
             line->arguments[line->count++] = word;
             has_options = has_options && !getenv("POSIXLY_CORRECT");
         } else if (read_option(line, word)) {
@@ -290,12 +324,19 @@ static void refuse_arguments(struct command_line *line, int maximum)
             line->command->name, usage);
 }
 
+static bool is_given(const struct command_line *line, const char *name)
+{
+    return command_find_option(line->command, name, strlen(name)) && command_line_has(line, name);
+}
+
 bool command_line_check_arguments(struct command_line *line, int minimum, int maximum)
 {
     if (line->ended)
         return false;
     if (line->count > maximum || line->count < minimum)
         refuse_arguments(line, maximum);
+    else if (is_given(line, "complete") && is_given(line, "partial"))
+        command_line_refuse(line, "give only one of --complete and --partial");
     return !line->ended;
 }
 
@@ -343,6 +384,8 @@ bool command_line_check_directory(struct command_line *line)
     else if (may_have_token(line->directory))
         command_line_refuse(line, "the URL of a node is http://HOST:PORT, without a user or a "
                                   "query; a token belongs in GOSSIP_API_TOKEN");
+    else
+        refuse_secret(line, &command_option_dir, line->directory, false);
     return !line->ended;
 }
 

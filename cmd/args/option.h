@@ -38,9 +38,10 @@ struct command_line;
 typedef void option_reader(struct command_line *line, void *field);
 
 struct command_option {
-    const char *name;  /* NULL ends the list. */
-    bool repeats;      /* It may be given several times, or its verb refuses that. */
-    bool merges;       /* Its values in a configuration file stay beside those given later. */
+    const char *name; /* NULL ends the list. */
+    bool repeats;     /* It may be given several times, or its verb refuses that. */
+    bool merges;      /* Its values in a configuration file stay beside those given later. */
+    bool takes_invitation;
     const char *value; /* What help calls the option's value; NULL: it has none. */
     enum command_offer offers;
     const char *words;   /* Separated by spaces. */

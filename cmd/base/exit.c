@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/base/journal.h"
+#include "cmd/base/secrets.h"
 #include "cmd/base/text.h"
 #include "cmd/base/ticker.h"
 #include "store/base/node_files.h"
@@ -54,27 +55,6 @@ enum exit_code exit_for(int error)
         return EXIT_NO;
     }
     return EXIT_NO;
-}
-
-enum { INVITATION_LEAST = 24 }; /* Shorter text after its prefix is a name. */
-
-/* An invitation is a password, and a user may have put one anywhere in the command line. */
-static void hide_invitations(char *message)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-    for (char *at = message; (at = strstr(at, "gossip")) != NULL;) {
-        size_t size;
-
-        at += strlen("gossip");
-        if (strncmp(at, "1_", 2) != 0 && strncmp(at, "2_", 2) != 0)
-            continue;
-        size = strspn(at += 2, digits);
-        if (size < INVITATION_LEAST)
-            continue;
-        memset(at, '.', 3);
-        memmove(at + 3, at + size, strlen(at + size) + 1);
-    }
 }
 
 static _Thread_local struct {
@@ -123,7 +103,7 @@ __attribute__((format(printf, 2, 0))) static void say(bool is_error, const char 
         message = NULL;
     va_end(copy);
     vsnprintf(short_of_memory, sizeof(short_of_memory), format, arguments);
-    hide_invitations(message ? message : short_of_memory);
+    secrets_hide(message ? message : short_of_memory);
     if (is_error && kept.line)
         snprintf(kept.line, kept.size, "%s", message ? message : short_of_memory);
     else

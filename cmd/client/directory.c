@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/secrets.h"
 #include "gossip/format/identity.h"
 #include "store/base/new_file.h"
 
@@ -183,6 +184,11 @@ enum exit_code directory_cluster_quietly(const char *path, struct gossip_cluster
     struct complaint complaint;
 
     keep_secrets_from_dumps();
+    if (secrets_may_be_given_as(path)) {
+        complain("cannot find the file of the cluster's key; name that file, as in --cluster "
+                 "cluster.key, and not the key itself");
+        return EXIT_CONFIGURATION;
+    }
     return report(node_files_cluster(path, true, &complaint, ret_cluster), &complaint);
 }
 

@@ -326,5 +326,6 @@ const struct command command_join = {
     .options = join_options,
     .examples = "  gossip join gossip1_...\n"
                 "  ssh n1 gossip invite --dir n1 | gossip join - --dir n2 --name n2\n",
+    .takes_invitation = true,
     .run = run_join,
 };

@@ -134,6 +134,7 @@ static const struct command_option options[] = {
     {.name = "revoke",
      OPTION_TEXT(struct invite_options, revoked),
      .value = "ID",
+     .takes_invitation = true,
      .text = "take one back, by its id or its line"},
     {.name = NULL},
 };

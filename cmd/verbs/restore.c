@@ -183,7 +183,8 @@ const struct command command_restore = {
         "Checks that FILE is a sound backup of this node, and only then makes it the node's "
         "store.\n"
         "It needs room for FILE beside the old files, which are kept with a date in their names.\n"
-        "The node goes on knowing the members that have joined since the backup.\n"
+        "The node goes on knowing the members that have joined since the backup, if there is room\n"
+        "to read them from a copy of the old store.\n"
         "At its next start the node fetches later events from other nodes, its own too, and goes\n"
         "on in a new epoch. If FILE is from before the node's first write, restore advises you to\n"
         "wait for a peer before you write, and its JSON has names_may_repeat.\n",

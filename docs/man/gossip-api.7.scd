@@ -82,6 +82,9 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *GET /v1/start*
 	Whether the node can write, or what it waits for after a start.
 
+*GET /v1/page*
+	The URL of the live page, with its secret.
+
 *GET /v1/live*
 	Who lags and why, rates and the last events, as *gossip top* shows them.
 

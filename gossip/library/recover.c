@@ -20,6 +20,7 @@
 #include "gossip/members/members.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/history/witness.h"
+#include "gossip/sync/progress/readiness.h"
 
 enum {
     NUMBERS_MAX = 1 << 20, /* Limit for author numbers; a greater one is damaged. */
@@ -82,6 +83,7 @@ struct recovery {
     uint64_t hlc;
     bool cloned; /* The old node had stopped because another process uses its key. */
     uint64_t found;
+    struct readiness readiness; /* As the old store had saved it. */
     uint64_t refused;
     uint64_t waiting;            /* Events that were accepted but not delivered. */
     gossip_archive_write *write; /* Writes waiting events to an archive; NULL: nowhere. */
@@ -131,6 +133,7 @@ static int take_meta(struct recovery *recovery, const struct gossip_meta_record 
         recovery->hlc = meta->number;
     if (meta->bytes == NULL && strcmp(meta->name, "cloned") == 0)
         recovery->cloned = meta->number != 0;
+    readiness_load(&recovery->readiness, meta);
     return GOSSIP_OK;
 }
 
@@ -772,6 +775,10 @@ static int mark(struct recovery *recovery)
         error = handle_save_number(store, "hlc", recovery->hlc);
     if (error >= 0 && recovery->cloned)
         error = handle_save_number(store, "cloned", 1);
+    if (error >= 0 && recovery->readiness.saved != FILL_UNKNOWN)
+        error = handle_save_number(store, READINESS_STAGE, recovery->readiness.saved);
+    if (error >= 0 && recovery->readiness.is_joiner)
+        error = handle_save_number(store, READINESS_JOINER, 1);
     return error < 0 ? error : keep_peers(recovery);
 }
 

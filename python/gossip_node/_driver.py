@@ -46,13 +46,16 @@ class Write(NamedTuple):
         """The error for a write that has waited for the values in vain."""
         return (TimedOut if self.limit_ms else NotYet)(
             f"cannot {self}: the node still lacks its values, which a condition or a delete needs. "
-            "Nothing was written; try again")
+            "Nothing was written; try again. If a new node has no member to wait for, run `gossip bootstrap`")
 
     def __str__(self) -> str:
         if self.key is None:
             return "publish"
         verb = "update" if self.never_holds else "delete" if self.data is None else "put"
         return f"{verb} {self.key.decode()!r:.80}"
+
+
+AT_ONCE = b"now\0"  # In place of a cursor: "now", also if the node lacks its values.
 
 
 class Need(enum.IntEnum):

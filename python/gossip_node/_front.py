@@ -10,7 +10,7 @@ from typing import Generic, TypeVar
 from urllib.parse import urlencode
 
 from ._data import Batch, Value
-from ._driver import Need, Port, Write
+from ._driver import AT_ONCE, Need, Port, Write
 from ._errors import Away, Closed, Invalid, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
@@ -66,7 +66,7 @@ def puts_of(items: Items, ttl: Seconds, received_by: int, timeout: Seconds) -> I
 
 
 def deletes_of(keys: Iterable[str], received_by: int, timeout: Seconds) -> Iterator[list[Write]]:
-    terms = write_of(None, None, None, received_by, timeout)
+    terms = write_of(None, None, None, received_by, timeout, has_condition=True)
     return ([terms._replace(key=key) for key in part] for part in gets_of(keys, "delete"))
 
 
@@ -132,9 +132,10 @@ def with_wait(write: Write, seconds: float) -> Write:
     return write._replace(wait_ms=max(math.ceil(seconds * 1000), 1)) if seconds <= WAIT_MAX_S else write
 
 
-def read_events(port: Port, after: str | None, accept_loss: bool, follows: bool) -> Feed[Batch]:
+def read_events(port: Port, after: str | None, accept_loss: bool, follows: bool, partial: bool = False) -> Feed[Batch]:
     feed: Feed[Batch] = Feed()
     cursor = None if after is None else encode(after, "after") or _refuse("after")
+    cursor = AT_ONCE if cursor == b"now" and partial else cursor
     with port.waited():
         port.submit(port.driver.read, feed, cursor, accept_loss, follows)
     return feed
@@ -171,7 +172,7 @@ class BaseNode:
         return min(self._limit(None), ANSWER_S) + seconds_of(wait) if wait != 0 else self._limit(None)
 
     def _timed(self, write: Write) -> Write:
-        return with_wait(write, self._limit(None)) if write.is_conditional else write
+        return with_wait(write, self._limit(None)) if write.acts_on_values else write
 
     def _limit_of(self, write: Write) -> float:
         """The node counts the timeout of a write itself, from the moment when the write is saved."""

@@ -28,9 +28,9 @@ def with_condition(write: Write, if_match: str | None, if_absent: bool, complete
     if if_match is None and not if_absent:
         raise Invalid("if_match is None; for a key without a value, put with if_absent=True, or use update()")
     if not has_condition(if_match, if_absent):
-        if complete:
-            raise Invalid("complete is for a write with if_match or if_absent")
-        return write
+        if complete and not write.acts_on_values:
+            raise Invalid("complete is for a write with if_match or if_absent, or a delete without a context")
+        return write._replace(complete=complete)
     if if_match is NOT_GIVEN:
         if_match = None
     if write.context is not None or (if_match is not None and if_absent):

@@ -29,6 +29,7 @@ static const char usage[] =
 struct bench {
     pid_t node;
     struct gossip_address page;
+    char cookie[128];
     struct players *players;
     unsigned batch;
     double due;          /* Of the next batch. */
@@ -53,17 +54,19 @@ static void read_file(const char *path, struct text *ret_text)
     text_add(ret_text, "");
 }
 
-static pid_t start(const char *command, bool is_init)
+static pid_t start(const char *command, const char *verb, const char *output)
 {
-    int log = open("node.log", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int log = open(output, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     pid_t child;
 
     require_system(log >= 0, "node.log");
     child = fork_child();
     if (child == 0) {
         require_system(dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0, "node.log");
-        if (is_init)
-            execl(command, command, "init", "--dir", "node", "--name", "node", NULL);
+        if (strcmp(verb, "init") == 0)
+            execl(command, command, verb, "--dir", "node", "--name", "node", NULL);
+        else if (strcmp(verb, "page") == 0)
+            execl(command, command, verb, "--dir", "node", NULL);
         else
             execl(command, command, "node", "--dir", "node", "--listen", "127.0.0.1:0", "--page",
                   "127.0.0.1:0", NULL);
@@ -96,8 +99,8 @@ static void set_up(struct bench *bench, const char *command)
     struct gossip_address address;
     struct text text = {0};
 
-    insist(child_wait(start(command, true)) == 0, "init has failed");
-    bench->node = start(command, false);
+    insist(child_wait(start(command, "init", "node.log")) == 0, "init has failed");
+    bench->node = start(command, "node", "node.log");
     do {
         insist(!child_has_ended(bench->node), "the node has ended");
         usleep(10000);
@@ -120,22 +123,29 @@ static unsigned long long number_of(const struct bench *bench, const char *label
     return strtoull(past(&bench->answer, label), NULL, 10);
 }
 
-/* As cmd/server/api/page/live.js does. */
-static void ask(struct bench *bench)
+static void get(struct bench *bench, const char *path, const char *query)
 {
     union socket_address address;
     socklen_t size = address_to_socket(&bench->page, &address);
+
+    bench->request = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    require_system(bench->request >= 0 && connect(bench->request, &address.any, size) == 0,
+                   "the page");
+    require_system(dprintf(bench->request,
+                           "GET %s%s HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n", path,
+                           query, bench->cookie) > 0,
+                   "a request");
+}
+
+/* As cmd/server/api/page/live.js does. */
+static void ask(struct bench *bench)
+{
     char query[80] = "";
 
     if (bench->answer.data)
         snprintf(query, sizeof(query), "?from=%llu&started_ms=%llu", number_of(bench, "\"next\":"),
                  number_of(bench, "\"started_ms\":"));
-    bench->request = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    require_system(bench->request >= 0 && connect(bench->request, &address.any, size) == 0,
-                   "the page");
-    require_system(
-        dprintf(bench->request, "GET /v1/live%s HTTP/1.1\r\nHost: localhost\r\n\r\n", query) > 0,
-        "a request");
+    get(bench, "/v1/live", query);
 }
 
 static void read_answer(struct bench *bench)
@@ -148,8 +158,25 @@ static void read_answer(struct bench *bench)
         text_add_bytes(&bench->answer, buffer, (size_t)size);
     require_system(size == 0, "an answer");
     close(bench->request);
-    insist(number_of(bench, "HTTP/1.1 ") == 200, "the node refuses the reader");
+    insist(number_of(bench, "HTTP/1.1 ") < 400, "the node refuses the reader");
     bench->answer_bytes += bench->answer.size;
+}
+
+static void visit_first(struct bench *bench, const char *command)
+{
+    struct text url = {};
+    const char *cookie;
+
+    insist(child_wait(start(command, "page", "url")) == 0, "the node tells no URL");
+    read_file("url", &url);
+    url.data[strcspn(url.data, "\n")] = '\0';
+    get(bench, "/?", past(&url, "?"));
+    read_answer(bench);
+    cookie = past(&bench->answer, "Set-Cookie: ");
+    snprintf(bench->cookie, sizeof(bench->cookie), "%.*s", (int)strcspn(cookie, ";"), cookie);
+    text_clear(&url);
+    text_clear(&bench->answer);
+    bench->answer_bytes = 0;
 }
 
 static double processor_seconds(pid_t process)
@@ -206,6 +233,7 @@ int main(int argc, char **argv)
     while (length % (4 * phase) != 0)
         phase--;
     set_up(&bench, argv[1]);
+    visit_first(&bench, argv[1]);
     bench.due = seconds();
     play_second(&bench, false); /* The node gets to know all authors. */
     for (unsigned long second = 0; second < length; second++) {

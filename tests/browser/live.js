@@ -6,6 +6,7 @@ const assert = require('node:assert/strict');
 const {execFileSync, spawn} = require('node:child_process');
 const {once} = require('node:events');
 const fs = require('node:fs');
+const http = require('node:http');
 const path = require('node:path');
 const {setTimeout: pause} = require('node:timers/promises');
 const {test, run, gossip, scratch} = require('./harness');
@@ -28,7 +29,7 @@ async function launch(program, words, logName) {
   child.unref();
   for (; child.exitCode === null && child.signalCode === null; await pause(20)) {
     const ready = / address=(\S+).* page=(http:\/\/(\S+)\/) /.exec(fs.readFileSync(log, 'utf8'));
-    if (ready) return {child, address: ready[1], url: ready[2], port: ready[3]};
+    if (ready) return {child, address: ready[1], url: `${command('page', words[words.indexOf('--dir') + 1])}`.trim(), bare: ready[2], port: ready[3]};
   }
   throw new Error(fs.readFileSync(log, 'utf8'));
 }
@@ -175,10 +176,34 @@ test('it says when the node is lost, and goes on after a restart', async ({open,
   assert.equal(await page.evaluate(() => livePage.timeline.picture.nodes[0].downs.some(down => down.text === 'restart')), true);
 
   await kill(node);
-  await start('other', node);
+  const other = await start('other', node);
+  await shows(page, '#lost', 'run `gossip page`');
+  await page.goto(other.url);
   await shows(page, '#node', 'other');
   assert.deepEqual(await drawn(page), []);
-  assert.deepEqual(errors.splice(0).filter(error => !error.includes('net::ERR_')), []);
+  assert.deepEqual(errors.splice(0).filter(error => !/net::ERR_|403/.test(error)), []);
+});
+
+test('the secret becomes a cookie, also under the path of a proxy', async ({open, errors}) => {
+  const node = await start('guarded'), second = await start('second');
+  const proxy = http.createServer((request, response) => {
+    http.get(node.bare + request.url.replace('/nodes/a/', ''), {headers: request.headers}, answer => {
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+    }).on('error', () => response.destroy());
+  }).listen(0, LOOPBACK).unref();
+  await once(proxy, 'listening');
+  const outer = `http://${LOOPBACK}:${proxy.address().port}/nodes/a/`;
+  const page = await open(outer + new URL(node.url).search);
+  await shows(page, '#node', 'guarded');
+  assert.equal(page.url(), outer);
+  await page.goto(second.bare);
+  await shows(page, 'body', 'run `gossip page`');
+  await page.goto(second.url);
+  await shows(page, '#node', 'second');
+  assert.equal(await page.evaluate(() => document.cookie), '');
+  await page.goto(outer);
+  await shows(page, '#node', 'guarded');
+  assert.deepEqual(errors.splice(0).filter(error => !error.includes('403')), []);
 });
 
 // Runs in the page. Returns how many objects it holds after 400, and after 800 answers.

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "cmd/verbs/common/request.h"
@@ -24,17 +25,18 @@
 enum { WORDS_MAX = 16 };
 
 struct outcome {
-    char typed[256];
+    char typed[512];
     char said[1024];
     enum exit_code code;
     bool wants_help;
 };
 
-/* Runs a verb. Each blank ends a word, so two blanks have an empty word between them. */
+/* Runs a verb. Each blank ends a word, so two blanks have an empty word between them. A ~ stands
+ * for a blank within a word. */
 __attribute__((format(printf, 2, 3))) static struct outcome type(const struct command *command,
                                                                  const char *format, ...)
 {
-    static char kept[1 << 21]; /* Verbs point to their words for as long as the process lives. */
+    static char kept[1 << 23]; /* Verbs point to their words for as long as the process lives. */
     static size_t kept_size;
     struct outcome outcome = {0};
     char *words[WORDS_MAX + 1] = {0};
@@ -48,8 +50,11 @@ __attribute__((format(printf, 2, 3))) static struct outcome type(const struct co
     kept_size += strlen(outcome.typed) + 1;
     assert_true(kept_size <= sizeof(kept));
     memcpy(rest, outcome.typed, strlen(outcome.typed) + 1);
-    for (size_t i = 0; rest != NULL && i < WORDS_MAX; i++)
+    for (size_t i = 0; rest != NULL && i < WORDS_MAX; i++) {
         words[i] = strsep(&rest, " ");
+        for (char *blank; (blank = strchr(words[i], '~')) != nullptr;)
+            *blank = ' ';
+    }
     complain_into(outcome.said, sizeof(outcome.said));
     outcome.code = command->run ? command->run(&line) : request_run(&line);
     complain_into(NULL, 0);
@@ -174,6 +179,95 @@ static void test_mistakes_at_each_option(void **state)
     }
 }
 
+/* Each secret has these digits, at its beginning and at its end. */
+#define MARK  "5ec2e7"
+#define HEX32 MARK "0123456789abcdef0123" MARK
+#define TOKEN MARK "/token+0123456789abcdef" MARK
+#define KEY   "~1\nseed~" HEX32 HEX32 "\nsecret~" HEX32 HEX32
+
+static const struct {
+    const char *text;
+    const char *advice;
+} secrets[] = {
+    {"gossip1_" HEX32 HEX32, "gossip join"},
+    {"gossip2_" HEX32 HEX32, "gossip join"},
+    {"gossip-cluster-key" KEY, "--cluster cluster.key"},
+    {"gossip-node-key" KEY, "name its file"},
+    {"http://127.0.0.1:7003/?secret=" HEX32, "browser"},
+    {TOKEN, "GOSSIP_API_TOKEN"},
+};
+
+/* The verbs print to a file meanwhile. */
+static void expect_kept(const struct command *command, const char *before, const char *secret,
+                        const char *advice)
+{
+    int saved[] = {dup(STDOUT_FILENO), dup(STDERR_FILENO)};
+    int file = memfd_create("output", 0);
+    char output[4096] = "";
+    struct outcome outcome;
+
+    assert_true(saved[0] >= 0 && saved[1] >= 0 && file >= 0 && fflush(stdout) == 0);
+    assert_true(dup2(file, STDOUT_FILENO) >= 0 && dup2(file, STDERR_FILENO) >= 0);
+    outcome = type(command, "%s%s", before, secret);
+    assert_true(fflush(stdout) == 0 && dup2(saved[0], STDOUT_FILENO) >= 0 &&
+                dup2(saved[1], STDERR_FILENO) >= 0);
+    assert_true(pread(file, output, sizeof(output) - 1, 0) >= 0);
+    close(saved[0]);
+    close(saved[1]);
+    close(file);
+    expect_failure(command, outcome);
+    expect(!strstr(outcome.said, MARK) && !strstr(output, MARK), command, &outcome);
+    if (advice)
+        expect_usage(command, outcome, advice);
+}
+
+static void test_no_message_quotes_a_secret(void **)
+{
+    static const char *const befores[] = {"", "stray ", STRAYS " ", "-- ", "--", "-", "--stray="};
+
+    assert_int_equal(setenv("GOSSIP_API_TOKEN", TOKEN, 1), 0);
+    for (size_t i = 0; i < command_count * (sizeof(secrets) / sizeof(secrets[0])); i++) {
+        const struct command *command = commands[i % command_count];
+        const char *secret = secrets[i / command_count].text;
+        const char *advice = secrets[i / command_count].advice;
+        char before[64];
+
+        for (size_t at = 0; at < sizeof(befores) / sizeof(befores[0]); at++)
+            expect_kept(command, befores[at], secret, nullptr);
+        for (const char *at = command->words; at && *at; at += strspn(at, " ")) {
+            size_t size = strcspn(at, " ");
+
+            snprintf(before, sizeof(before), "%.*s ", (int)size, at);
+            expect_kept(command, before, secret, nullptr);
+            at += size;
+        }
+        if (!command->nowhere)
+            expect_kept(command, "--dir ", secret, advice);
+        for (const struct command_option *row = command->options; row && row->name; row++) {
+            snprintf(before, sizeof(before), "--%s=", row->name);
+            expect_kept(command, before, secret,
+                        row->value && !row->takes_invitation ? advice : nullptr);
+        }
+    }
+    assert_int_equal(unsetenv("GOSSIP_API_TOKEN"), 0);
+}
+
+static void test_no_message_quotes_a_secret_in_place_of_its_file(void **)
+{
+    static const char *const contents[] = {HEX32, TOKEN, "/" TOKEN, TOKEN "~write~flag/"};
+
+    for (size_t i = 0; i < sizeof(contents) / sizeof(contents[0]); i++) {
+        expect_kept(command_find("init"), "--cluster ", contents[i], nullptr);
+        expect_kept(command_find("evict"), "n2 --cluster ", contents[i], nullptr);
+    }
+    assert_null(
+        strstr(type(command_find("node"), "--check --join wss://hub.test/?secret=" HEX32).said,
+               "live page"));
+    assert_non_null(
+        strstr(type(command_find("init"), "--cluster /dev/a/long/path/gossip-cluster-key").said,
+               "/dev/a/long/path/gossip-cluster-key"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +275,8 @@ int main(void)
         cmocka_unit_test(test_unknown_options_are_refused),
         cmocka_unit_test(test_other_words_with_one_dash_do_not_ask_for_help),
         cmocka_unit_test(test_mistakes_at_each_option),
+        cmocka_unit_test(test_no_message_quotes_a_secret),
+        cmocka_unit_test(test_no_message_quotes_a_secret_in_place_of_its_file),
     };
     char place[256];
 

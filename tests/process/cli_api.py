@@ -32,11 +32,12 @@ RIGHTS = {name: right for right, names in {
     "keys": "put delete putMany",
     "events": "publish",
     "operator": "proofs proof proofRecord export beginBackup backup invitations invite revoke renew evict remove "
-                "admit dismiss takeFloor leave prune stop faults"}.items() for name in names.split()}
+                "admit dismiss bootstrap page takeFloor leave prune stop faults"}.items() for name in names.split()}
 
 
 class RightsTest(SidecarFixture):
     def test_every_route(self):
+        self.write_tokens(LINES.replace("write flag/", "read write flag/"))
         self.up()
         seen = set()
         for path, methods in json.loads(self.ask(READER, "GET", "/v1/openapi.json")[1])["paths"].items():
@@ -115,13 +116,17 @@ class FileTest(SidecarFixture):
         for address in "0.0.0.0:0", ":0":
             self.refuse_node(self.n1, USAGE, "--api-open", "--api", address, *tokens)
         self.refuse_node(self.n1, CONFIGURATION, "make it", "--api", "127.0.0.1:0", "--api-tokens", self.path("none"))
+        for text in READER, LINES, "/a/" + READER[:15] + "/" + READER[15:]:
+            result = gossip("node", "--dir", self.n1, "--check", "--api", "127.0.0.1:0", "--api-tokens", text)
+            self.check(result, CONFIGURATION, err="no token itself")
+            self.assertNotIn(READER[15:], result.err)
         self.refuse_node(self.n1, CONFIGURATION, "regular", "--api", "127.0.0.1:0", "--api-tokens", self.root)
         for lines, mode, code, error in (
                 *((LINES, mode, PERMISSION, "600 or 640") for mode in (0o644, 0o602, 0o660)),
                 (LINES.encode("utf-16"), 0o600, CONFIGURATION, "UTF-8"),
                 *((f"{LINES}{line}\n", 0o600, CONFIGURATION, ["line 4", error]) for line, error in (
                     (WRONG[1:] + " read", "32 to 512"), ("read " + WRONG, "32 to 512"), (WRONG, "read or write"),
-                    (f"{WRONG} {WRONG}", "read or write"), (WRONG + " read write flag/", "in this order"),
+                    (f"{WRONG} {WRONG}", "read or write"), (WRONG + " write read flag/", "in this order"),
                     (WRONG + " read flag/ write", "after the word write"), (WRONG + " write flag/ read user/", "in this order"),
                     (WRONG + " write flag/*", "wildcard"), (WRONG + " write flag", "separator"),
                     (WRONG + " write none", "separator"), (WRONG + " write #billing", "separator"),
@@ -144,7 +149,7 @@ class FileTest(SidecarFixture):
     def test_changes_take_effect(self):
         self.up()
         kept, view, watch = (self.begin(token, "GET", path) for token, path in (
-            (READER, "/v1/view"), (FLAGS, "/v1/view"), (FLAGS, "/v1/watch")))
+            (READER, "/v1/view"), (FLAGS, "/v1/view?prefix=flag/"), (FLAGS, "/v1/watch?key=flag/")))
         waiting, writing = self.connect(), self.connect()
         waiting.request("GET", "/v1/wait?clock=n1:9", headers={"Authorization": "Bearer " + FLAGS})
         writing.request("PUT", "/v1/value?key=late", headers={"Authorization": "Bearer " + WRITER, "Content-Length": "1"})
@@ -178,7 +183,7 @@ class FileTest(SidecarFixture):
                                {"Authorization": "Bearer " + tokens[name]})
         for _ in range(3):  # Each takes a turn of the node, which reads the batches meanwhile.
             self.assertEqual(self.ask(tokens["kept"], "GET", "/v1/clock")[0], 200)
-        self.write_tokens("{kept} write kept/\n{reader} read\n{narrowed} write other/\n".format(**tokens))
+        self.write_tokens("{kept} read write kept/\n{reader} read\n{narrowed} write other/\n".format(**tokens))
         self.node.wait_line("event=tokens-read")
         peer.process.send_signal(signal.SIGCONT)
         self.assertEqual(writers.pop("kept").getresponse().status, 200)
@@ -200,16 +205,25 @@ class FileTest(SidecarFixture):
             self.write_tokens(LINES)
             wait_until(lambda: self.ask(READER, "GET", "/v1/clock")[0] == 200, "the token is back")
 
-    def test_malformed_file_keeps_the_tokens(self):
+    def test_a_fault_keeps_no_token_in_force(self):
         self.up()
-        for lines, mode, reason in (f"{WRONG} read\n{READER} raed\n", 0o600, "line 2"), (f"{WRONG} read\n", 0o644, "600 or 640"):
+        stream = self.begin(FLAGS, "GET", "/v1/view?prefix=flag/")
+        for lines, mode, reason, statuses in (
+                (f"{READER} raed\n{WRONG} read\n{WRITER} write a/ b\n", 0o600, "line 1", [401, 200]),
+                (f"{READER} read\n{WRONG} raed\n", 0o644, "600 or 640", [401, 401]),
+                (f"{READER} read\n{WRONG}\n", 0o600, "line 2", [200, 401]),
+                (LINES.encode("utf-16"), 0o600, "UTF-8", [401, 401]),
+                (f"{WRONG} read\n", 0o644, "600 or 640", [401, 401])):
             self.write_tokens(lines, mode)
             self.assertIn("event=tokens-refused", self.node.wait_line(reason))
-            self.assertEqual([self.ask(token, "GET", "/v1/clock")[0] for token in (READER, WRONG)], [200, 401])
+            self.node.wait_line("event=tokens-read")
+            self.assertEqual([self.ask(token, "GET", "/v1/clock")[0] for token in (READER, WRONG, FLAGS, WRITER)],
+                             statuses + [401, 401])
             self.check(gossip("status", "--dir", self.n1, "--exit-code"), NO, err="api-tokens")
             status = self.do("status")
             self.assertRegex(status, "api-tokens: .*\n.*" + reason)
             self.assertNotIn(READER, status)
+        self.assertRaises((http.client.IncompleteRead, ConnectionError), stream.read)
         os.chmod(self.path("tokens"), 0o600)
         self.assertIn("count=1", self.node.wait_line("event=tokens-read"))
         self.assertEqual([self.ask(token, "GET", "/v1/clock")[0] for token in (READER, WRONG)], [401, 200])
@@ -217,6 +231,37 @@ class FileTest(SidecarFixture):
         self.node.end()
         for token in READER, WRONG:
             self.assertNotIn(token, shown + "".join(self.node.lines))
+
+    def test_a_lack_of_descriptors_revokes_nothing(self):
+        self.up()
+        pid, connections = self.node.process.pid, {token: self.connect() for token in (READER, WRITER)}
+        for token, connection in connections.items():
+            self.begin(token, "GET", "/v1/clock", connection=connection).read()
+        limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+        first_free = next(number for number in range(limits[0]) if not os.path.islink(f"/proc/{pid}/fd/{number}"))
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (first_free, limits[1]))
+        self.write_tokens(f"{READER} read\n")
+        self.assertIn("keeps its tokens", self.node.wait_line("event=tokens-refused"))
+        self.assertEqual(self.begin(WRITER, "GET", "/v1/clock", connection=connections[WRITER]).status, 200)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+        self.assertIn("count=1", self.node.wait_line("event=tokens-read"))
+        self.assertEqual([self.ask(token, "GET", "/v1/clock")[0] for token in (READER, WRITER)], [200, 401])
+
+    def test_a_writer_of_prefixes_reads_only_those(self):
+        self.write_tokens(f"{FLAGS} write cart/ user/\n{WRITER} read write cart/\n{WRONG} read write\n")
+        self.up()
+        self.do("put", "secret/db", "sesame")
+        requests = ("PUT", "/v1/value?key=cart/a"), ("GET", "/v1/value?key=cart/a"), ("GET", "/v1/value?key=secret/db"), \
+            ("GET", "/v1/live"), ("GET", "/v1/log"), ("PUT", "/v1/value?key=other")
+        for token, statuses in ((FLAGS, [200, 200, 403, 403, 403, 403]), (WRITER, [200] * 5 + [403]), (WRONG, [200] * 6)):
+            self.assertEqual([self.ask(token, *request)[0] for request in requests], statuses)
+        for request in requests[2:5]:
+            refusal = self.ask(FLAGS, *request)[1]
+            self.assertIn("`TOKEN read write cart/ user/`", refusal)
+            self.assertNotIn(FLAGS, refusal)
+        stream = self.begin(WRITER, "GET", "/v1/watch")
+        self.write_tokens(f"{WRITER} write cart/\n")
+        self.assertRaises((http.client.IncompleteRead, ConnectionError), stream.read)
 
 
 class ConnectionsTest(SidecarFixture):
@@ -356,7 +401,7 @@ class CommandTest(SidecarFixture):
             self.check(self.call(READER, *words.split()), OK, out=gossip(*words.split(), "--dir", self.n1).out)
         for words in "status --exit-code", "top --once", "wait up":
             self.check(self.call(READER, *words.split(), url=self.url + "/"), OK)
-        self.assertEqual(self.call(FLAGS, "undo", "n1:2..n1:3", "--yes").code, OK)
+        self.assertEqual(self.call(FLAGS, "undo", "n1:2..n1:3", "--key", "flag/", "--yes").code, OK)
         self.assertEqual(self.do("keys"), "flag/a")
         self.check(self.call(READER, "put", "k", "v"), PERMISSION, err="only for reading")
         self.check(self.call(FLAGS, "put", "k", "v"), PERMISSION, err="its prefixes")

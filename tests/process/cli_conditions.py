@@ -86,6 +86,8 @@ ROWS.update(dict.fromkeys(["put", "delete", "resolve", "load", "undo", "prune"],
 ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
 ROWS["restore"] = ROWS["compact"] = ROWS["verify"]
 ROWS.update(dict.fromkeys(["get", "keys", "view", "members"], ROWS["log"]))
+ROWS["bootstrap"] = ROWS["log"]
+ROWS["page"] = ROWS["status"][:-3] + (NO, NO, INPUT_OUTPUT)  # The node serves none.
 ROWS.update(dict.fromkeys(["top", "invite", "dismiss"], ROWS["status"]))
 
 # What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export,
@@ -170,6 +172,7 @@ class ConditionsTest(CommandFixture):
         """A node that has written two events, stopped; and an archive of them."""
         cluster = self.path("archived/cluster.key")
         directory = self.init("n1", self.path(name), cluster if os.path.exists(cluster) else None)
+        self.check(gossip("bootstrap", "--dir", directory), OK)
         node = self.start(directory)
         if name.endswith("-invite"):
             shutil.copy(cluster, directory)

@@ -147,12 +147,13 @@ class SecretTest(Fixture):
             self.save("new", KEPT)
             subprocess.run(["mv", *["-b"] * keeps_old, self.path("new"), self.path("outside")], check=True)
             self.node.wait_line("event=tokens-refused")
+            self.assertEqual(self.ask(READER, "GET", "/v1/clock")[0], 401)
             self.check(gossip("status", "--dir", self.n1, "--exit-code"), NO, err="api-tokens")
             self.node.end()
             if not keeps_old:
                 self.up()
                 self.assertIn("mount its folder", self.do("status"))
-                self.assertEqual(self.ask(READER, "GET", "/v1/clock")[0], 200)
+                self.assertEqual(self.ask(READER, "GET", "/v1/clock")[0], 401)
             subprocess.run(["umount", self.path("tokens")], check=True)
 
     def test_a_descriptor_stands_for_the_name_of_its_file(self):

@@ -8,13 +8,15 @@ import base64
 import concurrent.futures
 import hashlib
 import os
+import pathlib
 import re
 import signal
 import socket
+import subprocess
 import sys
 import unittest
 
-from fixture import (DAMAGED, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, gossip, wait_until)
+from fixture import (DAMAGED, GOSSIP, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, environment, gossip, wait_until)
 from members import MembersFixture
 
 PREFIX = "gossip1_"
@@ -151,6 +153,21 @@ class InviteTest(MembersFixture):
         self.check(self.join("b", line), OK)
         self.assertEqual(self.states(), [("used-up", 1)])
         self.assertNotIn("node.key.next", os.listdir(self.path("b")))
+
+    def test_the_list_of_processes_has_no_invitation(self):
+        self.add("b")
+        self.down("b")
+        line = self.do("a", "invite", "--uses", "2")
+        self.running["a"].process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.running["a"].process.send_signal, signal.SIGCONT)
+        processes = [subprocess.Popen([GOSSIP, *words, "--dir", self.path(name)], env=environment(), stdout=subprocess.DEVNULL)
+                     for name, words in (("c", ["join", line, "--name", "c"]), ("b", ["renew", "node", "--yes", "--invitation=" + line]))]
+        for process in processes:
+            self.addCleanup(process.kill)
+            shown = pathlib.Path(f"/proc/{process.pid}/cmdline")
+            wait_until(lambda shown=shown: PREFIX + "." * (len(line) - len(PREFIX)) in shown.read_text(), "the line is hidden")
+        self.running["a"].process.send_signal(signal.SIGCONT)
+        self.assertEqual([process.wait(PATIENCE) for process in processes], [OK, OK])
 
     def test_rights(self):
         self.add("plain")

@@ -64,6 +64,8 @@ RUNNING = [
     ("wait", "revocations", ["confirmed_by"]),
     ("dismiss", "", ["dismissed everywhere"]),
     ("evict", "n2", ["evicted key from admitted unheard repeated lacking"]),
+    ("bootstrap", "", ["bootstrapped"]),
+    ("page", "", ["url"]),
     ("stop", "", ["stopping only_copies"]),
 ]
 STOPPED = [
@@ -128,7 +130,7 @@ class JsonTest(CommandFixture):
         made = gossip("init", "--dir", first, "--name", "n1", "--json")
         self.hold("init", [json.loads(made.out)], ["node key cluster dir cluster_key"])
         second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
-        one, two = self.start(first), None
+        one, two = self.start(first, "--page", "0"), None
         two = self.start(second, "--join", one.address)
         wait_until(lambda: gossip("wait", "--dir", first, "--timeout", "1s", "in-step").code == OK,
                    "the two are in step")

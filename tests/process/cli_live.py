@@ -21,7 +21,7 @@ import termios
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from fixture import (CONFIGURATION, GOSSIP, NO_NODE, OK, PATIENCE, USAGE, CommandFixture, Connection,
+from fixture import (CONFIGURATION, GOSSIP, NO, NO_NODE, OK, PATIENCE, PERMISSION, USAGE, CommandFixture, Connection,
                      environment, gossip, wait_until)
 
 BENCHMARK = os.path.abspath(sys.argv[2])
@@ -53,7 +53,11 @@ def request(connection, path, method="GET", **more):
         return answer
 
 
+COOKIES = {}  # By port, as a browser would have them after its first visit.
+
+
 def fetch(port, path="/", method="GET", **headers):
+    headers = {"Cookie": COOKIES.get(port, "")} | headers
     return request(http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE), path, method, headers=headers)
 
 
@@ -262,7 +266,43 @@ class Answers(Fixture):
 class Port(Fixture):
     def serve(self, *arguments, page="0"):
         self.ready = self.start(self.n1, "--page", page, *arguments).wait_line("event=ready")
-        return int(re.search(r" page=http://127\.0\.0\.1:(\d+)/ ", self.ready)[1])
+        port = int(re.search(r" page=http://127\.0\.0\.1:(\d+)/ ", self.ready)[1])
+        self.url = gossip("page", "--dir", self.n1).out.decode().strip()
+        self.secret = re.fullmatch(rf"http://127\.0\.0\.1:{port}/\?secret=([0-9a-f]{{32}})", self.url)[1]
+        COOKIES[port] = fetch(port, "/?secret=" + self.secret).headers["Set-Cookie"].partition(";")[0]
+        return port
+
+    def test_it_needs_its_secret(self):
+        port = self.serve()
+        self.publish(self.n1, b"sesame")
+        name, wrong = COOKIES[port].partition("=")[0], self.secret[:-1] + "x"
+        for cookie in "", name, name + "=", f"{name}={wrong}", COOKIES[port][:-1], COOKIES[port] + "0", "x" + COOKIES[port]:
+            for path in "/", "/v1/live", "/live.js", "/?secret", "/?secret=", "/?secret=" + wrong, "/v1/live?secret=" + wrong:
+                answer = fetch(port, path, Cookie=cookie)
+                self.assertEqual((answer.status, answer.headers["Set-Cookie"]), (403, None), (cookie, path))
+                self.assertIn(b"gossip page", answer.body)
+        first = fetch(port, "/?secret=" + self.secret, Cookie="")
+        self.assertEqual((first.status, first.headers["Location"]), (303, "./"))
+        self.assertIn("; HttpOnly; SameSite=Lax", first.headers["Set-Cookie"])
+        self.assertIn(b"sesame", fetch(port, "/v1/live", Cookie=f"a=b; {name}=old; {COOKIES[port]}; c=d").body)
+        self.assertEqual(fetch(port, "/v1/page").status, 404)
+
+    def test_the_secret_is_the_nodes_own_and_lasts(self):
+        secrets, names = [], []
+        os.mkdir(self.path("w"))
+        for directory in self.n1, self.n1, self.init("n2"):
+            self.n1 = directory
+            port = self.serve("--verbose", "--writers", self.path("w"))
+            secrets.append(self.secret)
+            names.append(COOKIES[port].partition("=")[0])
+            self.check(gossip("page", "--dir", self.path("w")), PERMISSION)
+            shown = b"".join(gossip(*words, "--dir", directory).out for words in (["status"], ["status", "--json"], ["top", "--json"]))
+            node = self.nodes.pop()
+            node.end()
+            self.assertNotIn(self.secret, shown.decode() + "".join(node.lines))
+        self.assertEqual([len(set(secrets[:2])), len(set(secrets)), len(set(names))], [1, 2, 2])
+        self.start(self.n1)
+        self.check(gossip("page", "--dir", self.n1), NO, err="--page PORT")
 
     def test_it_is_on_loopback_unless_told_otherwise(self):
         for page in "0", ":0", "localhost:0", "127.0.0.1:0":
@@ -270,7 +310,7 @@ class Port(Fixture):
             self.assertEqual(self.nodes.pop().end()[0], OK)
         # There is no such directory, so nothing listens even if the options pass.
         for options, code, words in [("--page 0.0.0.0:0", USAGE, "--page-host NAME"),
-                                     ("--page [::]:0", USAGE, "without a password"),
+                                     ("--page [::]:0", USAGE, "no TLS"),
                                      ("--page n1.test:80", USAGE, "in digits"),
                                      ("--page 65536", USAGE, "port"),
                                      ("--page-host n1.test", USAGE, "needs --page"),
@@ -302,7 +342,7 @@ class Port(Fixture):
         for path in "/v1/log", "/v1/status", "/metrics", "/../node.key":
             self.assertEqual(fetch(port, path).status, 404)
         for path in "/", "/live.js", "/live.css", "/icon.svg", "/v1/live":
-            answer = fetch(port, path, "HEAD", Cookie="a" * 16000)
+            answer = fetch(port, path, "HEAD", Cookie="a" * 16000 + "; " + COOKIES[port])
             self.assertEqual((answer.status, answer.headers["X-Content-Type-Options"]), (200, "nosniff"))
             self.assertRegex(answer.headers["Content-Security-Policy"],
                              r"^default-src 'none'(; [a-z-]+ '(self|none|script)')+$")
@@ -316,7 +356,7 @@ class Port(Fixture):
             self.addCleanup(slow.close)
             slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
             slow.connect(("127.0.0.1", port))
-            slow.sendall(b"GET /live.js HTTP/1.1\r\nHost: localhost\r\n" + b"\r\n" * (number % 2))
+            slow.sendall(f"GET /live.js HTTP/1.1\r\nHost: localhost\r\nCookie: {COOKIES[port]}\r\n".encode() + b"\r\n" * (number % 2))
         self.publish(self.n1, b"meanwhile")
         self.assertEqual(json.loads(fetch(port, "/v1/live").body)["kept"], 1)
         self.assertEqual(self.nodes.pop().end()[0], OK)

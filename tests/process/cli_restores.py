@@ -4,7 +4,6 @@
 usage: cli_restores.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
-import fcntl
 import glob
 import json
 import os
@@ -154,14 +153,14 @@ class RestoresTest(RetentionFixture):
         for key in "k0001", "k2900":
             self.do("a", "put", key, "unseen")
         a.end()
-        b = self.up("b", "--alone-after", "1m")
+        b = self.up("b", "--alone-after", "1m", "--restorable=start")
         rows = "".join(f"k{number:04},loaded\n" for number in range(3000)) + "key,first\n" + "key,last\n"
         with subprocess.Popen([GOSSIP, "load", "--dir", self.path("b"), "--no-header", "-"], stdin=subprocess.PIPE,
-                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as load:
-            fcntl.fcntl(load.stdin, fcntl.F_SETPIPE_SZ, 4096)
-            os.write(load.stdin.fileno(), rows[:4200].encode())  # This returns once the load has begun to read.
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as load:
+            load.stdin.write(rows.encode())
+            load.stdin.close()
+            self.assertIn(b"waits", load.stderr.readline())
             self.up("a", join=b)
-            load.communicate(rows[4200:].encode())
         self.assertEqual(load.returncode, OK)
         self.do("b", "wait", "in-step", *PATIENTLY)
         self.assertEqual(self.do("b", "keys", "--conflicts").split(), ["k0001", "k2900"])
@@ -204,6 +203,14 @@ class RestoresTest(RetentionFixture):
             for _ in range(count - 3):
                 self.do("a", "publish", "x")
             self.assertEqual(json.loads(self.call("a", "stop", "--json").out)["only_copies"], count)
+
+    def test_stop_marks_what_a_peer_that_seems_alive_lacks(self):
+        a, b = self.pair()
+        b.end(signal.SIGKILL)
+        self.do("a", "publish", "x")
+        a.end()
+        self.up("a", "--alone-after", "1ms")
+        self.assertEqual(json.loads(self.call("a", "stop", "--json").out)["only_copies"], 1)
 
     def test_stop_lets_the_peers_fetch(self):
         self.pair()

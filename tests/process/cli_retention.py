@@ -240,7 +240,7 @@ class RetentionTest(RetentionFixture):
             finally:
                 watch.kill()
         self.assertIn(b" a:10 ", out)
-        self.assertRegex(err, rb"\Agossip: events of a up to 9 are pruned.*\n\Z")
+        self.assertRegex(err, rb"\A.* has not caught up.*\ngossip: events of a up to 9 are pruned.*\n\Z")
         self.assertEqual(json.loads(raw.read())["error"], "pruned")
         self.assertRaises(http.client.IncompleteRead, log.read)
         self.assertIn("count=9", b.wait_line("event=floor node=a"))

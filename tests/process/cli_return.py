@@ -85,7 +85,7 @@ class ReturnTest(MembersFixture):
         self.check(self.join("b", self.do("a", "invite")), OK)
         self.down("a")
         self.up("b", "--alone-after", "500ms")
-        self.assertTrue(self.lines("b", "view")[-1]["incomplete"])
+        self.assertTrue(self.lines("b", "view", "--partial")[-1]["incomplete"])
         with concurrent.futures.ThreadPoolExecutor() as pool:
             lines = pool.submit(self.lines, "b", "view", "--complete")
             self.up("a")

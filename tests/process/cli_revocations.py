@@ -74,13 +74,13 @@ class RevocationsTest(MembersFixture):
         for name in "a", "b", "victim":
             self.down(name)
         self.up("lost")
-        self.do("lost", "evict", "victim")
+        self.do("lost", "evict", "victim", "--yes")
         self.do("lost", "export", self.path("file"))
         self.assertEqual(self.import_on_terminal(b"\n"), NO)
         self.assertEqual(self.state("a", "victim"), ["active"])
         self.assertEqual(self.import_on_terminal(b"y\n"), OK)
         self.up("a").wait_line("event=revoked-key")
-        self.assertRegex(self.call("b", "import", self.path("file")).err,
+        self.assertRegex(self.call("b", "import", self.path("file"), "--yes").err,
                          r"(?s)is out or replaced has signed: lost .*taken: lost \(\w+\) evicts victim")
         self.assertRegex(self.call("off", "import", self.path("file")).err,
                          r"^gossip: import: taken: lost \(\w+\) evicts victim \(\w+\)\n$")

@@ -64,7 +64,7 @@ class RightsTest(MembersFixture):
         self.assertRegex(self.call("a", "evict", "laptop", "--after", "laptop:1", "--yes").err,
                          r'takes back 3 .*\n.*pay will have "on"\n.*new will have no value\n$')
         self.assertEqual([self.do("a", "get", key) for key in ("pay", "note")], ["on", "good"])
-        self.assertTrue(self.lines("a", "evict", "laptop", "--after", "laptop:1")[0]["repeated"])
+        self.assertTrue(self.lines("a", "evict", "laptop", "--after", "laptop:1", "--yes")[0]["repeated"])
         self.do("a", "evict", "laptop", "--after", "none", "--yes")
         self.assertEqual(self.do("a", "keys"), "pay")
 

@@ -54,7 +54,7 @@ class TablesTest(CommandFixture):
     def setUp(self):
         super().setUp()
         self.n1 = self.init()
-        self.node = self.start(self.n1, "--allow-faults")
+        self.node = self.start(self.n1, "--allow-faults", "--page", "0")
         self.check(gossip("put", "--dir", self.n1, "k", "v"), OK)
         self.check(gossip("publish", "--dir", self.n1, "two"), OK)
         self.description = json.loads(self.ask("GET", "/v1/openapi.json")[2])
@@ -247,6 +247,7 @@ class TablesTest(CommandFixture):
         hold("POST", "/v1/take-floor?name=n2", status=409)
         hold("POST", "/v1/renew", b"none", 400)
         hold("POST", "/v1/dismiss", key)
+        hold("POST", "/v1/bootstrap")
         for method, path, _ in self.routes():
             if method == "GET":
                 hold(method, "%s?%s" % (path, NEEDED.get(path, "")),

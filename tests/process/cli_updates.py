@@ -68,7 +68,7 @@ class UpdatesTest(MembersFixture):
         self.check(self.call("b", *words, "--timeout", "50ms", "k", "off"), TIMED_OUT, out=b"", err="lacks its values")
         with contextlib.closing(Connection(self.path("b"))) as batch:
             batch.request("PUT", "/v1/values?conditions=1&complete=1", "before\t\nk\toff\t\tif-absent\nafter\t\n")
-            wait_until(lambda: self.call("b", "get", "before").code == OK, "the first line is written")
+            wait_until(lambda: self.call("b", "get", "before", "--partial").code == OK, "the first line is written")
             self.assertEqual(self.do("b", "put", "other", ""), "b:2")
             self.up("a")
             lines = [json.loads(line) for line in batch.getresponse().read().splitlines()]
@@ -78,13 +78,11 @@ class UpdatesTest(MembersFixture):
 
     def test_a_node_that_is_cut_off_says_that_it_lacks_values(self):
         self.start_cut_off("--alone-after", "100ms")
-        for words in (["put", "--if-absent", "k", "off"], ["log", "--key", "k"], ["watch", "--count", "1"], ["keys"],
-                      ["view"], ["load", "--check", "-"], ["load", "--skip-same", "-"], ["undo", "b:1"],
-                      ["delete", "--check", "--prefix", "k"], ["export", self.path("export")],
-                      ["backup", self.path("backup")]):
-            result = self.call("b", *words, stdin=b"key,value\nk,off\n")
+        self.do("b", "put", "k", "off")
+        for words in (["log", "--key", "k"], ["watch", "--count", "1"], ["keys", "--partial"], ["view", "--partial"],
+                      ["undo", "b:1", "--partial"], ["export", self.path("export")], ["backup", self.path("backup")]):
+            result = self.call("b", *words)
             self.assertEqual((result.code, result.err.count("has not caught up")), (OK, 1), (words, result))
-        self.running["b"].wait_line("event=incomplete")
         self.check(self.call("b", "log", "--complete", "--timeout", "50ms"), TIMED_OUT, out=b"")
         self.check(self.call("b", "put", "--complete", "k", "v"), USAGE)
         self.assertEqual(self.do("b", "put", "k", "plain"), "b:2")
@@ -97,8 +95,8 @@ class UpdatesTest(MembersFixture):
         self.start_cut_off("--alone-after", "100ms")
         with contextlib.closing(Connection(self.path("b"))) as batch:
             batch.request("PUT", "/v1/values?conditions=1&complete=1", "before\t\nnew\toff\t\tif-absent\nafter\t\n")
-            wait_until(lambda: self.call("b", "get", "before").code == OK, "the first line is written")
-        wait_until(lambda: self.call("b", "get", "after").code == OK, "the last line is written")
+            wait_until(lambda: self.call("b", "get", "before", "--partial").code == OK, "the first line is written")
+        wait_until(lambda: self.call("b", "get", "after", "--partial").code == OK, "the last line is written")
         self.up("a")
         self.assertEqual(self.do("b", "keys", "--complete").split(), ["after", "before", "k"])
 
@@ -117,7 +115,7 @@ class UpdatesTest(MembersFixture):
             self.assertEqual(result.code, OK, result)
 
     def test_lab_complete(self):
-        """n2 is new and cut off, so it judges only the first condition."""
+        """n2 is new and cut off, so it judges its conditions only when n1 is back."""
         script = b'''nodes 2 down n2
             config * alone-after = 100ms
             put n1 "k" "on"
@@ -126,8 +124,9 @@ class UpdatesTest(MembersFixture):
             start n2
             put n2 "judged" "off" if-absent
             put n2 "k" "off" if-absent complete
-            expect values n2 "judged" "off" within 60s
+            expect events n2 0 for 1s
             start n1
+            expect values n2 "judged" "off" within 60s
             expect refused n2 1 within 60s
             expect values * "k" "on" within 60s
             '''

@@ -168,6 +168,27 @@ class SettingsFolderTest(SidecarFixture):
         self.assertEqual(apply(), 0)
         self.assertEqual([Path(self.path("live/" + name)).read_bytes()[:2] for name in "01"], [b"a\n"] * 2)
 
+    def test_private_files_stay_private_and_git_stays_at_home(self):
+        self.up()
+        self.addCleanup(os.umask, os.umask(0o022))
+        modes = {"open": 0o644, "key": 0o600, "group": 0o640, "run": 0o700, "closed/file": 0o644, "sub/open": 0o644}
+        for name, mode in (modes | dict.fromkeys([".git/config", "sub/.git", "../outside/key"], 0o644)).items():
+            path = Path(self.path("source/" + name))
+            os.makedirs(path.parent, exist_ok=True)
+            path.write_text("text of " + name, encoding="ascii")
+            path.chmod(mode)
+        for name in "source/closed", "outside":
+            os.chmod(self.path(name), 0o700)
+        os.symlink("../outside/key", self.path("source/link"))
+        env = environment(PATH=self.PATH, GOSSIP_DIR=self.n1)
+        subprocess.run([SETTINGS, "push", "site/", self.path("source")], check=True, stdout=subprocess.DEVNULL, env=env)
+        self.follow(self.n1)
+        wait_until(lambda: self.lines("reloads"), "a reload")
+        live = Path(self.path("live")).resolve()
+        self.assertEqual({str(path.relative_to(live)): path.stat().st_mode & 0o777 for path in live.rglob("*") if path.is_file()},
+                         modes | dict.fromkeys(["group", "closed/file", "link"], 0o600))
+        self.assertNotIn(".git", self.do("view"))
+
     def test_bad_manifest_changes_nothing(self):
         self.up()
         self.push("good")

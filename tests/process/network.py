@@ -481,6 +481,7 @@ class NetworkTest(unittest.TestCase):
         one, two, _ = self.trio()
         one.start("--listen", "127.0.0.1:7001")
         two.start("--listen", "127.0.0.1:7002")
+        two.gossip("bootstrap")
         for node, words in ((one, "put both 1"), (two, "put both 2"), (one, "put kept 1"), (two, "put kept 2"),
                             (two, "delete kept"), (one, "put gone 1"), (one, "delete gone")):
             node.gossip(*words.split())

@@ -284,7 +284,7 @@ def test_reads_say_that_the_node_lacks_its_values(place, caplog):
     gossip("stop", "--dir", place.folder / "n1")
     gossip("init", "--dir", place.folder / "n2", "--name", "n2", "--cluster", place.folder / "n1/cluster.key")
     node = place.start("n2", join=address)
-    assert (node.get("k"), node.get_many(["k"]), len(node.view())) == (None, {}, 0)
+    assert (node.get("k", partial=True), node.get_many(["k"], partial=True), len(node.view(partial=True))) == (None, {}, 0)
     assert caplog.text.count("has not caught up") == 1
     for call, keys in (node.get, "k"), (node.get_many, ["k"]):
         with pytest.raises(gossip_node.TimedOut):

@@ -20,7 +20,7 @@ def options(tmp_path, patient, monkeypatch):
     for name in "GOSSIP_API_TOKEN", "GOSSIP_API_TOKEN_FILE":
         monkeypatch.delenv(name, raising=False)
     (tmp_path / "tokens").touch(0o600)
-    (tmp_path / "tokens").write_text(f"{READER} read\n{FLAGS} write flag/\n")
+    (tmp_path / "tokens").write_text(f"{READER} read\n{FLAGS} read write flag/\n")
     gossip_node.Node(tmp_path / "n1", name="n1", founds=True, **QUICK).close()
     return {"api": ADDRESS, "api_tokens": tmp_path / "tokens"}
 

@@ -137,5 +137,11 @@ def test_a_new_node_does_not_call_keys_missing(tmp_path, is_remote):
             assert not read("key", partial=True)
         with pytest.raises(gossip_node.TimedOut):
             node.delete("key", timeout=0.05)
+        node.timeout = 0.05
+        for delete in lambda: node.delete("key", complete=True), lambda: node.delete_many(["key", "other"]):
+            with pytest.raises(gossip_node.Temporary, match="[Nn]othing was written|lacks its values"):
+                delete()
+        node.timeout = None
+        assert not list(node.events("now", follow=False, partial=True))
         with Node(tmp_path / "n1", join=second.status()["address"], **QUICK):
             assert node.get("key", timeout=PATIENCE).data == b"value"

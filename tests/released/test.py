@@ -70,6 +70,8 @@ class StoredFixture(CommandFixture):
         result = gossip("import", "--dir", other, "--json", os.path.join(self.place, "archive"))
         self.assertEqual(result.code, OK, result)
         self.assertRegex(result.err, r"\A(gossip: import: taken: .*\n)*\Z")
+        if not json.loads(result.out).get("all_authors"):  # Nobody has signed that it is whole.
+            self.assertEqual(gossip("bootstrap", "--dir", other).code, OK)
         self.node = other
 
 

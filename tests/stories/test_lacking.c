@@ -8,6 +8,7 @@
 
 #include "gossip/library/handle.h"
 #include "gossip/reader.h"
+#include "gossip/state/budget.h"
 #include "gossip/view.h"
 #include "tests/support/story_values.h"
 
@@ -170,6 +171,25 @@ STORY(backlog_is_free_up_to_its_bound, .stores = IN_MEMORY, .seeds = 1)
         assert_int_equal(story_have(world, 1, 0) == 201, !is_used_up);
         story_end(story);
     }
+}
+
+STORY(reads_for_a_new_node_leave_no_debt, .stores = IN_MEMORY, .seeds = 1)
+{
+    struct world *world = story_begin(story, 2);
+    struct gossip_node *node;
+
+    story_settle(world);
+    node = world_gossip(world, 0)->node;
+    node->peers.items[0]->stage = FILL_BEGUN;
+    budget_note_read(node, 0, UINT64_C(44) << 30);
+    node->peers.items[0]->stage = FILL_DONE;
+    assert_true(budget_may_read(node, 0));
+    node->peers.items[0]->stage = FILL_BEGUN;
+    budget_note_read(node, 0, UINT64_C(2) << 30);
+    assert_false(budget_may_read(node, 0));
+    node->peers.items[0]->stage = FILL_DONE;
+    world_run(world, 2 * STORY_MINUTE_MS);
+    story_end(story);
 }
 
 int main()

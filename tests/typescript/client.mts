@@ -32,7 +32,7 @@ expect((await node.POST("/v1/values/get.json", { body: "flag/b\n" })).data?.[0].
 expect((await node.DELETE("/v1/value", { params: { query: { key: "flag/a" } } })).data?.dot, "n1:5");
 const keys = await node.GET("/v1/keys.json", { params: { query: { prefix: "flag/" } } });
 expect(keys.data?.map((one) => one.key), ["flag/b", key]);
-const view = await node.GET("/v1/view", { params: { query: { dump: true, clock: true } }, parseAs: "text" });
+const view = await node.GET("/v1/view", { params: { query: { prefix: "flag/", dump: true, clock: true } }, parseAs: "text" });
 expect(JSON.parse(view.data!.trim().split("\n").at(-1)!).clock, { n1: 5 });
 expect((await node.GET("/v1/status")).data?.disk?.limit, 10_000_000_000);
 

@@ -7,10 +7,8 @@
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
-#define PARTIAL_STEP "--partial, or partial=1, reads what it has"
-
 /* 0: the request takes what is there. */
-static enum gossip_use use_of(const struct api_request *request)
+static enum gossip_use use_of(const struct api *api, const struct api_request *request)
 {
     enum route_reads reads = request->route->reads;
     const char *after;
@@ -18,7 +16,7 @@ static enum gossip_use use_of(const struct api_request *request)
     if (reads == READS_NOTHING)
         return 0;
     if (api_is_set(request, "complete"))
-        return GOSSIP_USE_ACT;
+        return api_wants_complete(api, request) ? GOSSIP_USE_ACT : 0;
     if (reads == READS_VALUES)
         return api_is_set(request, "partial") ? 0 : GOSSIP_USE_READ;
     after = request->route->handle == api_handle_watch ? api_argument(request, "after") : NULL;
@@ -37,11 +35,16 @@ uint64_t api_retry_in_ms(struct api *api, const struct api_response *response, u
     return host_values_patience_ms(gossip, waited_ms);
 }
 
+static bool is_out(int error)
+{
+    return error == GOSSIP_ERR_LEFT || error == GOSSIP_ERR_EVICTED;
+}
+
 static void refuse(struct api *api, int error, struct api_response *response)
 {
     const struct subject subject = api_subject(api);
 
-    if (error == GOSSIP_ERR_LEFT || error == GOSSIP_ERR_EVICTED)
+    if (is_out(error))
         api_answer_failure(response, error);
     else if (!subject.transport)
         api_answer_error(response, 503, EXIT_NO_NODE,
@@ -53,8 +56,7 @@ static void refuse(struct api *api, int error, struct api_response *response)
     else
         api_answer_error(response, 504, EXIT_TIMED_OUT,
                          "the node still lacks its values, and has never had them",
-                         "start a member, or name one in --join; if there is none, run `gossip "
-                         "bootstrap`; " PARTIAL_STEP);
+                         BOOTSTRAP_STEP "; " PARTIAL_STEP);
 }
 
 static int judge(struct api *api, enum gossip_use use)
@@ -67,19 +69,20 @@ static int judge(struct api *api, enum gossip_use use)
         return GOSSIP_OK;
     if (error >= 0 && !api->options.transport && host_has_never_had_values(gossip))
         return GOSSIP_ERR_INDEXING;
-    return error == GOSSIP_ERR_INDEXING || error == GOSSIP_ERR_LEFT || error == GOSSIP_ERR_EVICTED
-               ? error
-               : GOSSIP_OK; /* The read itself reports other errors. */
+    /* The read itself reports other errors. */
+    return error == GOSSIP_ERR_INDEXING || is_out(error) ? error : GOSSIP_OK;
 }
 
 bool api_put_read_off(struct api *api, const struct api_request *request,
                       struct api_response *response)
 {
-    enum gossip_use use = use_of(request);
+    enum gossip_use use = use_of(api, request);
     int error = use == 0 ? GOSSIP_OK : judge(api, use);
     bool may_answer;
 
-    if (error >= 0)
+    /* A node that is out gets no more events, and still shows those that it has. */
+    if (error >= 0 ||
+        (is_out(error) && request->route->reads != READS_VALUES && api_is_set(request, "complete")))
         return false;
     may_answer = error == GOSSIP_ERR_INDEXING && use == GOSSIP_USE_READ &&
                  !host_has_never_had_values(api->options.gossip);
@@ -88,9 +91,10 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
             refuse(api, error, response);
         return !may_answer;
     }
-    /* Such a view waits within its stream, for as long as its client likes. */
+    /* At a restarted node, such a view waits within its stream for as long as its client likes. */
     if (request->route->handle == api_handle_view && use == GOSSIP_USE_ACT &&
-        !api_is_set(request, "dump"))
+        !api_is_set(request, "dump") && !api_argument(request, "timeout_ms") &&
+        !host_has_never_had_values(api->options.gossip))
         return false;
     if (!api_has_room(api, request, VERB_WAITS_MAX, response)) {
         if (may_answer)
@@ -104,6 +108,14 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
                               .watchers = &api->watchers[api->asker]};
     ++*response->watchers;
     return true;
+}
+
+static void tell_of_being_out(struct api_response *response)
+{
+    response->complete = "no";
+    text_print(&response->notice,
+               "%sthis node is out of its cluster, so keys may be missing or old",
+               response->notice.size > 0 ? "; " : "");
 }
 
 static bool is_stopped_among_others(const struct api *api)
@@ -122,9 +134,12 @@ void api_tell_completeness(struct api *api, const struct api_request *request,
 
     if (reads < READS_EVENTS || !is_read)
         return;
-    if (!api_is_set(request, "complete") &&
+    if (!api_wants_complete(api, request) &&
         !(reads == READS_VALUES ? host_is_complete(gossip) : health_poll_values(gossip))) {
-        api_tell_incomplete(response);
+        if (reads == READS_VALUES && is_out(host_admit(gossip, GOSSIP_USE_READ)))
+            tell_of_being_out(response);
+        else
+            api_tell_incomplete(response);
         return;
     }
     response->complete = "yes";

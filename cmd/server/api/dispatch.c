@@ -85,8 +85,7 @@ static bool may_ask(const struct api_request *request, struct api_response *resp
         !permit_shows(permit, shows ? api_argument(request, shows) : NULL)) {
         char advice[sizeof(permit->prefix_text) + 96];
 
-        snprintf(advice, sizeof(advice),
-                 "this request takes no key, so use a token that reads all; in others, %s",
+        snprintf(advice, sizeof(advice), "this request takes no key; in others, %s",
                  permit->prefix_text);
         api_answer_error(response, 403, EXIT_PERMISSION, PERMIT_UNSHOWN,
                          shows ? permit->prefix_text : advice);

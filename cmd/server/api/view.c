@@ -285,7 +285,7 @@ void api_handle_view(struct api *api, const struct subject *subject,
     view->stream.names.folding = FOLD_NONE; /* A client must find each author in the clock. */
     error =
         gossip_view_open(subject->gossip, query.key, after && *after ? after : NULL, &view->view);
-    view->wants_complete = api_is_set(request, "complete");
+    view->wants_complete = api_wants_complete(api, request);
     view->line_kind =
         api_is_set(request, "no_renewals") ? LINE_OF_VIEW_WITHOUT_RENEWALS : LINE_OF_VIEW;
     view->quiet_ms = api_is_set(request, "no_renewals") ? HEARTBEAT_MS : QUIET_MS;

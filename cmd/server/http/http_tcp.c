@@ -76,14 +76,17 @@ static bool is_for_us(const struct http_tcp *http, const struct connection *conn
 }
 
 static bool send_response(const struct http_tcp *http, struct connection *connection,
-                          const struct api_response *from)
+                          const struct api_response *from, const char *cookie)
 {
-    enum { OWN_HEADERS = 4 };
+    enum { OWN_HEADERS = 6 };
     char code[12];
     struct answer_header headers[OWN_HEADERS + PAGE_HEADERS] = {
         {"Content-Type", from->type},
         {"Connection", "close"},
         {"Gossip-Exit", code},
+        {"Set-Cookie", *cookie ? cookie : nullptr},
+        /* It is relative, since a proxy may serve the page under a path. */
+        {"Location", *cookie ? "./" : nullptr},
         {"Allow", *from->allow ? from->allow : NULL}};
 
     snprintf(code, sizeof(code), "%d", (int)from->exit_code);
@@ -103,7 +106,9 @@ static bool receive(void *context, struct connection *connection, const struct r
     struct api_request request = {.method = head->method,
                                   .path = head->path,
                                   .arguments = arguments,
-                                  .argument_count = count};
+                                  .argument_count = count,
+                                  .cookies = connection_header(connection, "Cookie")};
+    char cookie[API_COOKIE_SIZE] = "";
     struct api_response response = {0};
     bool result;
 
@@ -116,11 +121,11 @@ static bool receive(void *context, struct connection *connection, const struct r
                          http->page_hosts ? "ask for localhost, or allow the name with --page-host"
                                           : "ask for localhost, or for the address of --http");
     else if (http->page_hosts)
-        api_handle_page(http->api, &request, &response);
+        api_handle_page(http->api, &request, &response, cookie);
     else
         api_handle_probe(http->api, &request, &response);
     free(arguments);
-    result = send_response(http, connection, &response);
+    result = send_response(http, connection, &response, cookie);
     api_response_clear(&response);
     return result;
 }

@@ -201,7 +201,16 @@ struct checker_standing {
 /* node has answered gossip_values_ready() for a read; is asked for a plain delete; saves such a
  * delete, or a conditional write, and has lacked its values throughout the batch. */
 void checker_read_verdict(struct checker *checker, unsigned node, struct checker_standing standing,
-                          int verdict);
+                          int verdict, int opened);
+
+/* Whether a write is in the table's last column. */
+static inline bool checker_needs_values(const struct gossip_publication *publication)
+{
+    if (publication->condition != GOSSIP_ALWAYS)
+        return true;
+    return publication->deletes && publication->context == nullptr && publication->seen == nullptr;
+}
+
 void checker_note_delete(struct checker *checker, unsigned node, struct checker_standing standing);
 void checker_acted(struct checker *checker, unsigned node, struct checker_standing standing);
 

@@ -13,7 +13,7 @@ static enum checker_row row_of(const struct node_record *node, struct checker_st
 }
 
 void checker_read_verdict(struct checker *checker, unsigned number,
-                          struct checker_standing standing, int verdict)
+                          struct checker_standing standing, int verdict, int opened)
 {
     const struct node_record *node = &checker->nodes[number];
     enum checker_row row = row_of(node, standing);
@@ -21,6 +21,10 @@ void checker_read_verdict(struct checker *checker, unsigned number,
 
     checker->stats.reads_by_row[row]++;
     checker->stats.checks++;
+    /* gossip_values_open() cannot wait, so it fails only in the first and the last row. */
+    if (opened != (row == ROW_OUT || row == ROW_NEW ? verdict : GOSSIP_OK) && !standing.is_full)
+        checker_report(checker, INVARIANT_VALUES, "n%u is in row %d, and opens its values with: %s",
+                       number + 1, (int)row, gossip_strerror(opened));
     if (row == ROW_OUT)
         is_right = verdict == GOSSIP_ERR_LEFT || verdict == GOSSIP_ERR_EVICTED;
     else if (row == ROW_NEW && !standing.is_full) /* A full disk may not have saved the stage. */

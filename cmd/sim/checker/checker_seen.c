@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "gossip/format/frame.h"
-#include "gossip/library/host.h"
 
 /* Some events and their past. The two differ only where events are contested: there the result
  * depends on the branch that a clock means, and on when the node has learnt of the cut. */
@@ -174,13 +173,15 @@ static void narrow_past(struct checker *checker, unsigned number, uint32_t writt
 }
 
 /* shown is the context of the publication, and known its past. Without a context, shown is NULL and
- * known is all that the writer had seen. */
+ * known is all that the writer had seen. A put that has waited names what has come meanwhile; if
+ * that fills its field `beside`, it need not spare what another event has replaced. */
 static void check_replaced(struct checker *checker, unsigned number,
                            const struct history_event *event, const struct token *shown,
-                           const struct past *known)
+                           const struct past *known, bool has_waited)
 {
     const struct node_record *node = &checker->nodes[number];
     struct event_list writes = checker_writes_of(checker, number, event->key);
+    bool is_full = has_waited && event->beside_count == GOSSIP_BESIDE_MAX;
     /* A cut in this save may have come after the event, and brought values back. */
     bool has_new_cut = !counts_equal(&node->cuts, &node->cuts_before);
 
@@ -200,7 +201,8 @@ static void check_replaced(struct checker *checker, unsigned number,
         } else if (replaces &&
                    (!counts_include(&known->most, other) ||
                     (shown != NULL && !has_new_cut && checker_is_sibling(&writes, i))) &&
-                   !checker_may_forget(checker, number, &writes, i)) {
+                   !checker_may_forget(checker, number, &writes, i) &&
+                   (!is_full || checker_is_sibling(&writes, i))) {
             checker_report_pair(
                 checker, number,
                 "writes an event that replaces the second, which its writer had not seen", event,
@@ -252,7 +254,7 @@ static void check_late(struct checker *checker, unsigned number, const struct hi
             counts_set(&known.least, i, counts_get(&node->have, i));
     }
     counts_copy(&known.most, request->was_held_back ? &known.least : &node->have);
-    check_replaced(checker, number, event, NULL, &known);
+    check_replaced(checker, number, event, NULL, &known, true);
     past_clear(&known);
 }
 
@@ -274,11 +276,12 @@ static void check_seen(struct checker *checker, unsigned number, uint32_t writte
     if (publication->condition != GOSSIP_ALWAYS)
         check_condition(checker, number, event, &shown);
     if (publication->context != NULL)
-        check_replaced(checker, number, event, &shown, &context);
+        check_replaced(checker, number, event, &shown, &context, false);
     else if (request->held != NULL)
         check_late(checker, number, event, request);
     else if (event->key != NULL)
-        check_replaced(checker, number, event, NULL, publication->seen != NULL ? &cursor : &held);
+        check_replaced(checker, number, event, NULL, publication->seen != NULL ? &cursor : &held,
+                       false);
     token_clear(&seen);
     token_clear(&shown);
     past_clear(&cursor);
@@ -443,7 +446,7 @@ void checker_refused(struct checker *checker, unsigned number,
         checker->stats.refused_early++;
         /* A condition gives up only at its limit, or after a minute in which nothing has come. */
         has_reason =
-            host_acts_on_values(publication)
+            checker_needs_values(publication)
                 ? waited_ms >= (publication->timeout_ms > 0 ? publication->timeout_ms : 60000)
                 : !held_seen;
         break;

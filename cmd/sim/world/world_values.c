@@ -40,11 +40,18 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     partial.partial = true;
     error = gossip_values_open(node->gossip, &partial, &values);
     if (error >= 0 && world_checker_of(node) != NULL) {
+        struct gossip_values *strict = NULL;
+        int opened;
+
+        partial.partial = false;
+        opened = gossip_values_open(node->gossip, &partial, &strict);
+        gossip_values_close(strict);
         world_tell_readiness(node);
         checker_read_verdict(world->checker, number, world_standing(node),
                              readiness_admit(node->gossip->node, GOSSIP_USE_READ,
                                              readiness_has_values(node->gossip->node),
-                                             node->gossip->node->readiness.stage >= FILL_DONE));
+                                             node->gossip->node->readiness.stage >= FILL_DONE),
+                             opened);
         error = checker_read_values(world->checker, number, query, values);
     }
     if (error >= 0 && ret_context != NULL)

@@ -121,6 +121,7 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
     question.seen = is_plain_put(row) ? batcher->seen : NULL;
     question.is_conditional = row->condition != GOSSIP_ALWAYS || (row->deletes && !row->context);
     question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
+    ask_add_number(&question, "seen_own", question.seen != NULL);
     ask_add(&question, "key", row->key);
     ask_add_number(&question, "ttl_ms", row->ttl_ms);
     if (row->condition != GOSSIP_ALWAYS)

@@ -33,14 +33,19 @@ struct reloading {
     uint8_t done[GOSSIP_HASH_SIZE]; /* The hash of the values, if job.is_done. */
 };
 
+static void tell_of_lack(struct reloading *reloading, bool lacks)
+{
+    if (lacks && !reloading->has_told)
+        complain("view: the node lacks its values; the command runs when it has them");
+    reloading->has_told = lacks;
+}
+
 static void note_completeness(struct reloading *reloading, const char *line)
 {
     static const char mark[] = "\"incomplete\":true";
 
     reloading->is_complete = !memmem(line, strcspn(line, "\n"), mark, strlen(mark));
-    if (!reloading->is_complete && !reloading->has_told)
-        complain("view: the node lacks its values; the command runs when it has them");
-    reloading->has_told = !reloading->is_complete;
+    tell_of_lack(reloading, !reloading->is_complete);
 }
 
 static bool take_changes(void *taker, char *lines, char *end)
@@ -75,6 +80,9 @@ static enum exit_code await_changes(struct reloading *reloading)
     reloading->follower->take = take_changes;
     question.plain = false;
     question.until_ms = &reloading->due_ms;
+    /* A new node does not answer until it has them. */
+    if (reloading->cursor.size == 0 && ask_lacks_values(reloading->follower->directory))
+        tell_of_lack(reloading, true);
     ask_add(&question, "after", reloading->cursor.data);
     return view_follower_ask(reloading->follower, question);
 }

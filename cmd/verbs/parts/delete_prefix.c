@@ -110,12 +110,13 @@ static enum exit_code check(const struct command_line *line, const struct ask *l
 enum exit_code delete_prefix(const struct command_line *line,
                              const struct prefix_deletion *deletion)
 {
-    const struct ask listing = {.method = "GET",
-                                .path = "/v1/view",
-                                .arguments = {{"prefix", deletion->prefix}, {"dump", "1"}},
-                                .retry_ms = deletion->retry_ms,
-                                .has_limit = deletion->has_limit,
-                                .wants_complete = !deletion->only_checks};
+    const struct ask listing = {
+        .method = "GET",
+        .path = "/v1/view",
+        .arguments = {{"prefix", deletion->prefix}, {"dump", "1"}, {"for_deletes", "1"}},
+        .retry_ms = deletion->retry_ms,
+        .has_limit = deletion->has_limit,
+        .wants_complete = !deletion->only_checks};
     struct deleting deleting = {.json = line->json};
     enum exit_code code;
 

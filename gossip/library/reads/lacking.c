@@ -25,6 +25,11 @@ int gossip_values_ready(struct gossip *gossip, enum gossip_use use, uint64_t wai
                : error;
 }
 
+bool host_excuses_deletes(const struct gossip *gossip)
+{
+    return readiness_excuses(gossip->node, &(struct publish_terms){.deletes = true});
+}
+
 bool host_is_complete(struct gossip *gossip)
 {
     return health_poll_values(gossip) && host_admit(gossip, GOSSIP_USE_ACT) == GOSSIP_OK;
@@ -62,11 +67,13 @@ int gossip_bootstrap(struct gossip *gossip)
     return 1;
 }
 
-int host_note_joiner(struct gossip *gossip)
+bool host_lacks_stage(const struct gossip *gossip)
 {
-    int error = handle_save_number(gossip->options.store, READINESS_JOINER, 1);
+    return gossip->node->readiness.stage < FILL_DONE && !gossip->node->readiness.is_joiner;
+}
 
-    if (error >= 0)
-        readiness_note_joiner(gossip->node);
-    return error;
+int host_note_joiner(struct gossip *gossip, bool saves)
+{
+    readiness_note_joiner(gossip->node);
+    return saves ? handle_save_number(gossip->options.store, READINESS_JOINER, 1) : GOSSIP_OK;
 }

@@ -93,7 +93,7 @@ enum peer_weight {
 enum peer_weight readiness_weigh(const struct peer_facts *peer);
 
 /* At a start: takes a meta record if it is ours, and judges the node when all is loaded. */
-void readiness_load(struct gossip_node *node, const struct gossip_meta_record *meta);
+void readiness_load(struct readiness *own, const struct gossip_meta_record *meta);
 void readiness_start(struct gossip_node *node, bool is_offline);
 
 /* Call these when the store has the stage FILL_DONE, or the mark of a joiner. */

@@ -42,6 +42,11 @@ static uint64_t count_copied(const struct gossip_node *node, uint32_t number, bo
     return least(copied, author_have(author));
 }
 
+void uncopied_note_stop(struct gossip_node *node)
+{
+    node->is_stopping = true;
+}
+
 uint64_t uncopied_count(const struct gossip_node *node)
 {
     bool is_told = has_heard(node);
@@ -78,7 +83,7 @@ int uncopied_time(struct gossip_node *node)
         return batch_save_number(&node->batch, name, 0);
     }
     if (is_confirmed || own->in_run.first_written == 0 || node->peers.current_count == 0 ||
-        hears_any(node))
+        (hears_any(node) && !node->is_stopping))
         return GOSSIP_OK;
     node->uncopied =
         (struct gossip_dot){node->self, count_copied(node, node->self, has_heard(node)) + 1};

@@ -12,6 +12,8 @@
 
 void uncopied_load(struct gossip_node *node, const struct gossip_meta_record *meta);
 int uncopied_time(struct gossip_node *node);
+/* No peer will fetch more in this run, so the mark is due. */
+void uncopied_note_stop(struct gossip_node *node);
 
 /* 0 if there is no other member. */
 uint64_t uncopied_count(const struct gossip_node *node);

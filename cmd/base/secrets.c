@@ -1,0 +1,100 @@
+#include "cmd/base/secrets.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define HEX    "0123456789abcdefABCDEF"
+#define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+
+/* Shorter text after a label is a name, or a number. */
+static constexpr size_t DIGITS_LEAST = 24;
+static constexpr size_t TOKEN_LEAST = 32;
+
+static const struct {
+    const char *label;
+    const char *digits;
+    enum secret_kind kind;
+} forms[] = {
+    {"gossip1_", BASE64, SECRET_INVITATION},
+    {"gossip2_", BASE64, SECRET_INVITATION},
+    {"seed ", HEX, SECRET_KEY},
+    {"secret ", HEX, SECRET_KEY},
+    {"previous ", HEX, SECRET_KEY},
+    {"/?secret=", HEX, SECRET_PAGE},
+};
+
+struct found {
+    enum secret_kind kind;
+    size_t start;
+    size_t size;
+};
+
+static struct found find(const char *text)
+{
+    const char *token = getenv("GOSSIP_API_TOKEN");
+    size_t token_size = token ? strlen(token) : 0;
+
+    for (size_t at = 0; text[at] != '\0'; at++) {
+        if (token_size >= TOKEN_LEAST && strncmp(text + at, token, token_size) == 0)
+            return (struct found){SECRET_TOKEN, at, token_size};
+        for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+            size_t length = text[at] == *forms[i].label ? strlen(forms[i].label) : 0;
+            size_t size = length > 0 && strncmp(text + at, forms[i].label, length) == 0
+                              ? strspn(text + at + length, forms[i].digits)
+                              : 0;
+
+            if (size >= DIGITS_LEAST)
+                return (struct found){forms[i].kind, at + length, size};
+        }
+    }
+    return (struct found){};
+}
+
+enum secret_kind secrets_find(const char *text)
+{
+    return find(text).kind;
+}
+
+void secrets_hide(char *message)
+{
+    for (struct found found; (found = find(message)).kind != SECRET_NONE; message += 3) {
+        message += found.start;
+        memset(message, '.', 3);
+        memmove(message + 3, message + found.size, strlen(message + found.size) + 1);
+    }
+}
+
+bool secrets_leave_command_line(char **words)
+{
+    for (; *words; words++) {
+        char *original = *words;
+        struct found found = find(original);
+
+        if (found.kind == SECRET_NONE)
+            continue;
+        *words = strdup(original);
+        if (!*words)
+            return false;
+        /* An invitation may have been wrapped, so the rest of the word goes too. */
+        memset(original + found.start, '.', strlen(original + found.start));
+    }
+    return true;
+}
+
+bool secrets_may_be_given_as(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    char *top;
+    bool is_path;
+
+    if (strlen(path) < TOKEN_LEAST || access(path, F_OK) == 0)
+        return false;
+    if (!slash || strlen(slash + 1) >= TOKEN_LEAST)
+        return true;
+    /* A token may have slashes, but it does not begin with a folder that exists. */
+    top = strndup(path, 1 + strcspn(path + 1, "/"));
+    is_path = top && access(top, F_OK) == 0;
+    free(top);
+    return !is_path;
+}
