@@ -11,6 +11,7 @@
 #include "cmd/args/nearest.h"
 #include "cmd/args/service.h"
 #include "cmd/base/secrets.h"
+#include "gossip/base/least.h"
 #include "store/base/explanation.h"
 #include "cmd/base/text.h"
 #include "gossip/base/hex.h"
@@ -171,6 +172,8 @@ static void refuse_option(struct command_line *line, const char *word)
 {
     const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
     bool is_prefix = strstr(word, "-prefix") || strstr(word, "-recurse");
+    int shown =
+        (int)least(strcspn(word, word[1] == '-' ? "=" : ""), 40); /* A value may be a secret. */
 
     /* The messages below may cut a word, and a part of a secret is not recognized. */
     if (refuse_secret(line, nullptr, word, false) ||
@@ -184,15 +187,15 @@ static void refuse_option(struct command_line *line, const char *word)
         command_line_refuse(line, "the prefix is its argument, and needs no option");
     /* A short word may well be a key or a text. */
     else if (meant && (word[1] == '-' || strlen(word) > 4 || !line->command->takes_text))
-        command_line_refuse(line, "the option %.40s is not known; the nearest is --%s", word,
+        command_line_refuse(line, "the option %.*s is not known; the nearest is --%s", shown, word,
                             meant);
     else if (line->command->takes_text)
         command_line_refuse(line,
-                            "the option %.40s is not known or needs no value; before a key or text "
+                            "the option %.*s is not known or needs no value; before a key or text "
                             "that begins with -, put `--`",
-                            word);
+                            shown, word);
     else
-        command_line_refuse(line, "the option %s is not known or needs no value", word);
+        command_line_refuse(line, "the option %.*s is not known or needs no value", shown, word);
 }
 
 size_t command_option_index(const struct command *command, const struct command_option *option)
@@ -205,17 +208,29 @@ void command_line_set(struct command_line *line, const struct command_option *op
 {
     size_t index = command_option_index(line->command, option);
     const char *before = line->values[index];
+    bool is_another = before && value && !option->repeats && strcmp(before, value) != 0;
 
     if (value && refuse_secret(line, option, value, option->takes_invitation))
         return;
     if (index < COMMAND_OPTIONS_MAX)
         line->given |= UINT64_C(1) << index;
-    if (before && value && !option->repeats && strcmp(before, value) != 0)
+    if (is_another && !line->has_settings)
+        command_line_refuse(line,
+                            "--%s takes one value, and has got two; give it once, or run the "
+                            "command for each",
+                            option->name);
+    else if (is_another)
         complain("%s: %s%s--%s takes one value, so %s is not used, but the later %s",
                  line->command->name, line->file ? line->file : "", line->file ? ": " : "",
                  option->name, before, value);
     line->option = option;
     line->values[index] = line->value = value;
+}
+
+/* Such a word comes to stand where a value should if a variable is empty and has no quotes. */
+static bool is_option(const struct command_line *line, const char *word)
+{
+    return word[0] == '-' && word[1] != '\0' && (strcmp(word, "--") == 0 || find_named(line, word));
 }
 
 /* Returns whether word is an option that the caller has to read. */
@@ -232,6 +247,11 @@ static bool read_option(struct command_line *line, char *word)
         line->json = true;
     else if (option->value && !value && !*line->words)
         command_line_refuse(line, "%s needs a value", word);
+    else if (option->value && !value && is_option(line, *line->words))
+        command_line_refuse(line,
+                            "%s needs a value, and %.*s is an option; if it is meant as the value, "
+                            "join the two with =",
+                            word, (int)strcspn(*line->words, "="), *line->words);
     else
         command_line_set(line, option, value ? value + 1 : option->value ? *line->words++ : NULL);
     return !line->ended && option != &json;
@@ -299,6 +319,9 @@ void command_line_refuse_form(struct command_line *line, const char *expected)
     text_clear(&found);
 }
 
+/* A word of this length may be a line of an invitation. */
+static constexpr size_t WRAPPED_LEAST = 12;
+
 /* Quotes the first form of the usage, in one line. */
 static void refuse_arguments(struct command_line *line, int maximum)
 {
@@ -317,6 +340,10 @@ static void refuse_arguments(struct command_line *line, int maximum)
     if (line->count <= maximum)
         command_line_refuse(line, "an argument is missing: gossip %s %s", line->command->name,
                             usage);
+    else if (line->command->takes_invitation && strlen(line->arguments[maximum]) >= WRAPPED_LEAST)
+        command_line_refuse(line,
+                            "too many arguments (a wrapped invitation needs quotes): gossip %s %s",
+                            line->command->name, usage);
     else
         command_line_refuse(
             line, "too many arguments, from \"%s\" on%s: gossip %s %s", line->arguments[maximum],

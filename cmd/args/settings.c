@@ -6,6 +6,7 @@
 
 #include "cmd/args/nearest.h"
 #include "cmd/base/input.h"
+#include "cmd/base/secrets.h"
 #include "cmd/base/text_file.h"
 #include "gossip/base/array.h"
 #include "gossip/base/typed.h"
@@ -129,7 +130,9 @@ static bool read_line(struct command_line *line, char *text)
     *equals = '\0';
     cut_rest(name);
     option = command_find_option(line->command, name, strlen(name));
-    if (!has_value && (!option || option->value))
+    if (!has_value && !option && strcspn(name, " \t") >= SECRETS_TOKEN_LEAST)
+        command_line_refuse(line, "expected name = value; a file of tokens is for --api-tokens");
+    else if (!has_value && (!option || option->value))
         command_line_refuse(line, "found \"%.*s\", expected name = value", NAME_SIZE, name);
     else if (!option)
         refuse_name(line, name);
@@ -316,7 +319,11 @@ static bool print_given(const struct settings *settings, const struct command_op
 
         if (setting->option != option || !setting->holds)
             continue;
-        print_line(option->name, setting->value ? setting->value : "yes", text);
+        if (strcmp(option->name, "api-tokens") == 0 && setting->value &&
+            secrets_may_be_given_as(setting->value))
+            print_line(option->name, "...", text);
+        else
+            print_line(option->name, setting->value ? setting->value : "yes", text);
         if (setting->file)
             text_print(text, "# %s, line %zu\n", setting->file, setting->line_number);
         else

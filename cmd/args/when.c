@@ -134,7 +134,9 @@ const char *when_read(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 
     if (text[digits] == '-' && *text != '-')
         return read_point(text, ret_ms);
-    fault = units_read(text, strlen(text), MEASURE_TIME, 1000, &ago);
+    if (digits > 0 && text[strspn(text, "0123456789.")] == '\0')
+        return "could be an age or a Unix time without a unit such as s";
+    fault = units_read(text, strlen(text), MEASURE_TIME, 0, &ago);
     /* More days than units_read() takes mean "ever". */
     if (fault && digits > 0 && digits <= 10 && strcmp(text + digits, "d") == 0) {
         fault = NULL;

@@ -14,7 +14,7 @@
  * - RFC 3339: 2026-01-02T03:04:05Z, also with a fraction (three digits count) or an offset such as
  *   +01:00 or +0100. Seconds may be missing, and the offset too where local time is UTC;
  * - a date: 2026-01-02, which means its first moment in UTC;
- * - an age, counted back from now_ms: 10 or 10s, 1h30m. Never before 1970.
+ * - an age, counted back from now_ms: 10s, 1h30m. Never before 1970.
  *
  * Returns NULL, or what is wrong, as units_read() does.
  */

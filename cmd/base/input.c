@@ -68,6 +68,18 @@ enum exit_code input_read(const char *verb, const char *path, struct text *ret_d
     return EXIT_NO;
 }
 
+enum exit_code input_read_data(const char *verb, const char *path, struct text *ret_data)
+{
+    enum exit_code code = input_read(verb, path, ret_data);
+
+    if (code != EXIT_OK || ret_data->size > 0 || strcmp(path, "-") != 0)
+        return code;
+    complain("%s: standard input is empty, so nothing was written; check the program before the "
+             "pipe, or write '' for no bytes",
+             verb);
+    return EXIT_NO;
+}
+
 enum exit_code input_copy(const char *path, struct output *output)
 {
     return input_copy_if(path, "", output);

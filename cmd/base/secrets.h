@@ -5,6 +5,10 @@
 #ifndef CMD_SECRETS_H
 #define CMD_SECRETS_H
 
+#include <stddef.h>
+
+constexpr size_t SECRETS_TOKEN_LEAST = 32;
+
 enum secret_kind {
     SECRET_NONE,
     SECRET_INVITATION,
@@ -13,7 +17,8 @@ enum secret_kind {
     SECRET_TOKEN, /* That of GOSSIP_API_TOKEN. Other API tokens look like any word. */
 };
 
-/* The kind of the first secret in text. */
+/* The kind of the first secret in text. It is stricter than the other calls, which also hide parts
+ * of secrets: what is too short for a whole one, or names a file, is none. */
 enum secret_kind secrets_find(const char *text);
 
 /* Replaces each secret by three dots. */

@@ -1,5 +1,6 @@
 #include "cmd/client/files.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 #include "cmd/base/input.h"
 #include "cmd/base/signals.h"
@@ -140,29 +142,68 @@ static void complain_of_copy(const char *name, const char *path, const char *exp
             : "check the disk and its free room");
 }
 
+/* Whether a node has the store open, also in another container. */
+static bool is_in_use(const char *store)
+{
+    struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
+    int file = open(store, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    bool is = file >= 0 && fcntl(file, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+    if (file >= 0)
+        close(file);
+    return is;
+}
+
+/* The store refuses a file with a wrong header, and says why. It needs only the start for that. */
+static enum exit_code copy_into(const struct directory *directory, const char *file,
+                                const char *source, const char *start)
+{
+    char *path = directory_file(directory, file);
+    struct output output = {.path = path, .file = directory_create(directory, file)};
+    enum exit_code code =
+        output.file < 0
+            ? complain_of_system("cannot create", path, "check the disk and who may write there")
+            : output_finish(&output, input_copy_if(source, start, &output));
+
+    free(path);
+    return code;
+}
+
+/* The store of a node that has crashed has its last writes in SQLite's log. That lies beside the
+ * file itself, and not beside a link to it. */
+static enum exit_code copy_store(const struct directory *directory, const char *file,
+                                 const char *backup)
+{
+    char *real = strcmp(backup, "-") != 0 ? realpath(backup, nullptr) : nullptr;
+    char *log = room_print("%s-wal", real ? real : backup);
+    char *own_log = room_print("%s-wal", file);
+    enum exit_code code = EXIT_CONFIGURATION;
+    struct stat status;
+    bool has_log = stat(log, &status) == 0 && status.st_size > 0;
+
+    if (real && stat(real, &status) == 0 && S_ISREG(status.st_mode) && is_in_use(real))
+        complain("%s is the store of a running node; make a copy with `gossip backup`", backup);
+    else
+        code = copy_into(directory, file, backup, "SQLite format 3");
+    if (code == EXIT_OK && has_log)
+        code = copy_into(directory, own_log, log, "");
+    free(own_log);
+    free(log);
+    free(real);
+    return code;
+}
+
 enum exit_code files_open_copy(const struct directory *directory, const char *file,
                                const char *backup, struct files *ret_files)
 {
     char explanation[1024] = "";
     char *path = directory_file(directory, file);
-    char *log = file_beside(backup, "-wal");
-    struct output output = {.path = path, .file = -1};
     struct files files = {0};
-    struct stat status;
-    enum exit_code code = EXIT_CONFIGURATION;
+    enum exit_code code;
     int error;
 
     remove_at_signal(directory, file);
-    /* The store refuses a file with a wrong header, and says why. It needs only the start for that.
-     */
-    if (log && stat(log, &status) == 0 && status.st_size > 0)
-        complain("%s is the store of a node, and a part of it is in %s; make a copy with `gossip "
-                 "backup`",
-                 backup, log);
-    else if ((output.file = directory_create(directory, file)) < 0)
-        code = complain_of_system("cannot create", path, "check the disk and who may write there");
-    else
-        code = output_finish(&output, input_copy_if(backup, "SQLite format 3", &output));
+    code = copy_store(directory, file, backup);
     if (code == EXIT_OK) {
         error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_OPEN, explanation,
                                   sizeof(explanation), &files.store);
@@ -177,7 +218,6 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
     if (code != EXIT_OK)
         files_close(&files);
     *ret_files = files;
-    free(log);
     free(path);
     return code;
 }

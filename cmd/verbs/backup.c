@@ -148,16 +148,6 @@ static enum exit_code tell(const struct command_line *line, const char *file, co
     return output_print(&text);
 }
 
-/* A node in a container, or with a private /tmp, has other files than we do. It never replaces a
- * file, so one that was here before is not its copy. */
-static void warn_if_elsewhere(const char *path, bool was_here)
-{
-    if (was_here || (access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR)))
-        complain("backup: the node has written %s among its own files, as in a container; here %s; "
-                 "fetch the copy from there, or name - and redirect the output",
-                 path, was_here ? "that name belongs to an older file" : "there is no such file");
-}
-
 static enum exit_code back_up(const char *directory, const char *file, struct text *ret_path)
 {
     enum exit_code code = find_path(file, ret_path);
@@ -172,28 +162,40 @@ static enum exit_code back_up(const char *directory, const char *file, struct te
 }
 
 /* The node's directory is the one place where the node is sure to write and we can read. */
-static enum exit_code print_backup(const char *directory, struct text *path)
+static enum exit_code fetch_backup(const char *directory, struct output *output)
 {
     struct pipe_copy copy;
+    struct text path = {};
     enum exit_code code = pipe_copy_begin(directory, &copy);
 
     if (code == EXIT_OK)
-        code = back_up(directory, copy.path, path);
+        code = back_up(directory, copy.path, &path);
     if (code == EXIT_OK && (!freopen(copy.path, "r", stdin) || unlink(copy.path) < 0))
         code = complain_of_system("cannot take", copy.path, "remove it");
     pipe_copy_end(&copy);
-    return code == EXIT_OK ? input_copy("-", &(struct output){0}) : code;
+    text_clear(&path);
+    return code == EXIT_OK ? input_copy("-", output) : code;
 }
 
+/* A node in a container, or with a private /tmp, has other files than we do. It never replaces a
+ * file, so one that was here before is not its copy. */
 [[nodiscard]] static enum exit_code save_backup(const struct command_line *line, struct text *path)
 {
-    bool was_here = access(line->arguments[0], F_OK) == 0;
-    enum exit_code code = back_up(line->directory, line->arguments[0], path);
+    const char *file = line->arguments[0];
+    bool was_here = access(file, F_OK) == 0;
+    enum exit_code code = back_up(line->directory, file, path);
+    struct output output;
 
-    if (code != EXIT_OK)
-        return code;
-    warn_if_elsewhere(path->data, was_here);
-    return tell(line, line->arguments[0], path->data);
+    if (code == EXIT_OK &&
+        (was_here || (access(file, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR)))) {
+        complain("backup: the node has written %s among its own files, as in a container, so this "
+                 "fetches a second copy; to make only one, name - and redirect the output",
+                 path->data);
+        code = output_create(file, &output);
+        if (code == EXIT_OK)
+            code = output_finish(&output, fetch_backup(line->directory, &output));
+    }
+    return code == EXIT_OK ? tell(line, file, path->data) : code;
 }
 
 static enum exit_code run(struct command_line *line)
@@ -213,7 +215,8 @@ static enum exit_code run(struct command_line *line)
         command_line_refuse(line, "a backup is not shown on a terminal or as JSON: name a file");
         return line->code;
     }
-    code = is_printed ? print_backup(line->directory, &path) : save_backup(line, &path);
+    code =
+        is_printed ? fetch_backup(line->directory, &(struct output){}) : save_backup(line, &path);
     text_clear(&path);
     return code;
 }
@@ -229,12 +232,11 @@ const struct command command_backup = {
         "Copies the store to FILE, which must not exist, and returns when the copy is complete\n"
         "and on disk. A running node goes on meanwhile. If stored data is damaged there is no\n"
         "copy (exit code 65). The copy contains no key: keep node.key elsewhere.\n",
-    .notes =
-        "With - as FILE, the copy is made in the node's directory, printed, and removed. If\n"
-        "the command is interrupted, its copy stays until the next `backup -` removes it.\n"
-        "\n"
-        "A running node writes FILE itself. If it runs in a container, FILE is a path in there.\n"
-        "The command then warns if it does not see the copy, and still exits with 0.\n",
+    .notes = "With - as FILE, the copy is made in the node's directory, printed, and removed. If\n"
+             "the command is interrupted, its copy stays until the next `backup -` removes it.\n"
+             "\n"
+             "A running node writes FILE itself. If it has other files than the command, as in a\n"
+             "container, the command says so, and fetches the copy as it does for -.\n",
     .json = "{\"backup\":\"/path/of/FILE\",\"done\":true}",
     .examples = "  gossip backup --dir n1 n1-monday.db\n"
                 "  gossip backup --dir n1 - | ssh elsewhere 'cat > n1-monday.db'\n",

@@ -52,7 +52,8 @@ static int read_source(void *context, void *buffer, size_t size)
     return GOSSIP_ERR_IO;
 }
 
-/* Copies a stream to a file without a name, which can be read more than once. */
+/* Copies a stream to a file without a name, which can be read more than once. Of one that
+ * is no archive, the start is enough to say what it is. */
 static enum exit_code copy_stream(const char *path, int *ret_file)
 {
     const char *place = getenv("TMPDIR");
@@ -65,7 +66,8 @@ static enum exit_code copy_stream(const char *path, int *ret_file)
         code = complain_of_system("cannot make a copy of", input_name(path),
                                   "name another place in TMPDIR");
     else
-        code = input_copy(path, &(struct output){.path = name.data, .file = *ret_file});
+        code = input_copy_if(path, ARCHIVE_MAGIC_START,
+                             &(struct output){.path = name.data, .file = *ret_file});
     text_clear(&name);
     return code;
 }

@@ -15,7 +15,7 @@ static enum exit_code publish_one(struct ask question, const char *data, const c
 {
     bool is_input = strcmp(data, "-") == 0;
     struct text input = {0};
-    enum exit_code code = is_input ? input_read("publish", data, &input) : EXIT_OK;
+    enum exit_code code = is_input ? input_read_data("publish", data, &input) : EXIT_OK;
 
     question.body = is_input ? input.data : data;
     question.size = is_input ? input.size : strlen(data);

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/input.h"
@@ -21,6 +22,7 @@ struct writing {
     const char *prefix; /* Delete all keys that begin with it; or NULL. */
     bool is_all;
     bool only_checks;
+    bool only_repeats; /* Write nothing, but answer as before if the node knows once. */
     bool fails_over;
     uint64_t ttl_ms; /* 0: none. */
 };
@@ -49,7 +51,7 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     if (code == EXIT_OK)
         code = input_read_token(writing->seen, &seen);
     if (code == EXIT_OK && writing->file) {
-        code = input_read("put", writing->file, &value);
+        code = input_read_data("put", writing->file, &value);
         question.body = value.data;
         question.size = value.size;
     }
@@ -63,9 +65,10 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
                                     : "the key may or may not be changed: look with `gossip get`";
     ask_add(&question, "key", key);
     ask_add(&question, "if",
-            writing->if_match    ? "unchanged"
-            : writing->if_absent ? "absent"
-                                 : NULL);
+            writing->if_match       ? "unchanged"
+            : writing->if_absent    ? "absent"
+            : writing->only_repeats ? "never"
+                                    : NULL);
     ask_add(&question, "once", writing->once);
     ask_add_number(&question, "ttl_ms", writing->ttl_ms);
     ask_add(&question, "failover", writing->fails_over ? "1" : NULL);
@@ -129,6 +132,54 @@ static bool check_prefix(struct writing *writing)
     return !line->ended && keyed_check_prefix(line, writing->prefix);
 }
 
+struct folder {
+    const char *key;
+    bool is_one; /* The key has no value, and others begin with it. */
+};
+
+/* Keys are listed in order, so one that has a value comes before those below it. */
+static bool take_first_key(void *taker, const char *line, size_t size)
+{
+    struct folder *folder = taker;
+    char *first = json_read_string(line, size, "key");
+    bool is_read = first != nullptr;
+
+    folder->is_one = is_read && strcmp(first, folder->key) != 0;
+    free(first);
+    return is_read;
+}
+
+/* A context comes of reading the key, so its giver means that key. */
+static enum exit_code delete_key(struct writing *writing, const char *key)
+{
+    struct folder folder = {key};
+    enum exit_code code = EXIT_OK;
+    int status = 0;
+
+    if (key[strlen(key) - 1] == '/' && !writing->context && !writing->if_match)
+        code = keyed_ask_lines((struct ask){"GET", "/v1/keys",
+                                            .arguments = {{"prefix", key}, {"limit", "1"}},
+                                            .retry_ms = writing->question.retry_ms,
+                                            .has_limit = writing->question.has_limit},
+                               writing->line->directory, take_first_key, &folder);
+    if (code != EXIT_OK || !folder.is_one)
+        return code == EXIT_OK ? write_key(writing, key) : code;
+    if (writing->once) { /* Its first try may be why the key has no value. */
+        char ignored[64];
+
+        writing->only_repeats = true;
+        writing->question.status = &status;
+        complain_into(ignored, sizeof(ignored));
+        code = write_key(writing, key);
+        complain_into(nullptr, 0);
+    }
+    if (status == 200)
+        return code;
+    complain("delete: this key has no value, but others begin with it; nothing was deleted; to "
+             "delete those, put --prefix before it");
+    return EXIT_NO;
+}
+
 static enum exit_code run_delete(struct command_line *line)
 {
     struct writing writing = {line, {.method = "DELETE", .retry_ms = ASK_RETRY_MS}};
@@ -145,7 +196,7 @@ static enum exit_code run_delete(struct command_line *line)
     if (!check_condition(&writing))
         return line->code;
     if (!is_many)
-        return write_key(&writing, line->arguments[0]);
+        return delete_key(&writing, line->arguments[0]);
     return delete_prefix(line,
                          &(struct prefix_deletion){.prefix = writing.prefix,
                                                    .retry_ms = writing.question.retry_ms,

@@ -41,6 +41,8 @@ static bool read_options(struct command_line *line, struct watch *watch)
         command_line_refuse(line, "--cursor names no file");
     else if (watch->confirms && !watch->file)
         command_line_refuse(line, "--confirm moves the cursor in a file: name it with --cursor");
+    else if (watch->is_strict && watch->accepts_loss)
+        command_line_refuse(line, "give only one of --strict and --accept-loss");
     watch->json = line->json || watch->program.words;
     return !line->ended;
 }
@@ -87,8 +89,11 @@ static const struct command_option watch_options[] = {
     {ASK_SHORT, OPTION_FLAG(struct watch, is_short)},
     {.name = "strict",
      OPTION_FLAG(struct watch, is_strict),
-     .text = "exit with 6 if unread events are pruned; with --key, also if values change without "
-             "an event"},
+     .text = "exit with 6 also if events are pruned before a watch from the start; with --key, "
+             "also if values change without an event"},
+    {.name = "accept-loss",
+     OPTION_FLAG(struct watch, accepts_loss),
+     .text = "go on although unread events are pruned"},
     {.name = "reconnect",
      OPTION_FLAG(struct watch, reconnects),
      .text = "if the node ends or is not running yet, wait for it"},
@@ -106,7 +111,7 @@ const struct command command_watch = {
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"
              "                    [--key PREFIX] [--all] [--strict] [--reconnect] [--json]\n"
-             "                    [--partial] [--former | --short]\n"
+             "                    [--accept-loss] [--partial] [--former | --short]\n"
              "                    [[--pause TIME] [--tries N] -- COMMAND [ARGUMENT]...]",
     .text =
         "Shows events in the order in which this node delivered them, from the first one that it\n"
@@ -122,14 +127,16 @@ const struct command command_watch = {
         "With --cursor each event is written to standard output at least once, even if this\n"
         "command or the node is killed, or the node's store is restored.\n"
         "\n"
-        "A pipe can lose events when its reader dies. To prevent that, add --confirm: the reader\n"
-        "writes a line to the standard input of this command for each event that it has\n"
-        "processed, in order. Events that are not confirmed are shown again the next time. The\n"
-        "reader may be up to 1000 events behind.\n"
+        "The cursor passes a line in a pipe only when the reader has taken it, so watch waits for\n"
+        "that before it exits. A reader that dies still loses what it has taken and not handled.\n"
+        "To prevent that, add --confirm: the reader writes a line to the standard input of this\n"
+        "command for each event that it has processed, in order. Events that are not confirmed\n"
+        "are shown again the next time. The reader may be up to 1000 events behind.\n"
         "\n"
-        "The node prunes no event that it has yet to send to a connected watch. If events were\n"
-        "pruned before, watch names them on standard error and goes on, unless --strict.\n"
-        "The same holds for a replaced put that a fork has cut off before watch showed it.\n"
+        "The node prunes no event that it has yet to send to a connected watch. If unread events\n"
+        "were pruned before, watch names them on standard error. With --cursor, --after or\n"
+        "COMMAND it then exits with 6, unless it has only just begun at the first event. The same\n"
+        "holds for a replaced put that a fork has cut off before watch showed it.\n"
         "\n"
         "If the node ends, watch exits with 3.\n",
     .json = "one object a line: as log, and delivery and cursor",

@@ -59,7 +59,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *key*, *limit*, *all* and *contested* work as the options of *gossip log*.
 
 *GET /v1/watch*
-	Events as they are delivered, streamed. *after*: a cursor, an event or now; *strict=1*: 410 if later events are pruned; *heartbeat=1*: a line every 15 s, for proxies; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
+	Events as they are delivered, streamed. *after*: a cursor, an event or now; *strict=0*: no 410 if later events are pruned; *heartbeat=1*: a line every 15 s, for proxies; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
 
 *GET /v1/wait*
 	Waits *for=caught-up*, *for=in-step* (with *all=1*, of every member), *for=received* (the event *dot*, *by* so many other members), *for=left*, or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.

@@ -12,6 +12,9 @@ const SILENCE_MS = 45_000; // A view has a line at least every 15 s.
 
 const texts = (line) => line.values.map((one) => one.data ?? Buffer.from(one.data_base64, "base64").toString());
 
+// 0: the value does not expire.
+const ttls = (line) => line.values.map((one) => one.ttl_ms ?? 0);
+
 // An answer without Gossip-Exit comes from a proxy.
 const refusal = (answer, text) =>
   new Error("gossip-exit" in answer.headers ? `the node refused: ${text.trim()}` : `a proxy answered ${answer.statusCode}`);
@@ -50,12 +53,14 @@ export function connect(url, token, { silenceMs = SILENCE_MS } = {}) {
 
   // Writes change(values), and calls it again if the key has changed meanwhile. values has several
   // entries, the newest first, if nodes wrote at the same time. Returns the name of the write.
+  // If all values have a ttl, the new one gets the longest. change() gets those too, in ms.
   // If signal ends the call, the value may have been written.
   async function update(key, change, signal = AbortSignal.timeout(60_000)) {
     for (; ; await pause(Math.random() * 20, null, { signal })) {
       const found = await ask("GET", { key, complete: 1 }, signal);
       const terms = { key, context: found.context, if: "unchanged", once: randomUUID() };
-      const written = await ask("PUT", terms, signal, String(await change(texts(found))));
+      if (found.count > 0 && !ttls(found).includes(0)) terms.ttl_ms = Math.max(...ttls(found));
+      const written = await ask("PUT", terms, signal, String(await change(texts(found), ttls(found))));
       if (written) return written.dot;
     }
   }

@@ -13,16 +13,25 @@ if (!port || !process.env.GOSSIP_API_TOKEN) {
 const node = connect(url, process.env.GOSSIP_API_TOKEN);
 const flags = node.view("flag/", (error) => console.error(`the view waits for the node: ${error.message}`));
 
+function parse(value) {
+  try {
+    const { users, changes } = JSON.parse(value);
+    if (Array.isArray(users) && Number.isInteger(changes)) return { users, changes };
+  } catch {}
+  throw new Error("another program has written this flag; delete its key, or use another name");
+}
+
 // If two nodes have changed a flag at the same time, a user keeps it if either version says so.
 function merge(values = []) {
-  const all = values.map((value) => JSON.parse(value));
+  const all = values.map(parse);
   return { users: [...new Set(all.flatMap((one) => one.users))].sort(),
            changes: Math.max(0, ...all.map((one) => one.changes)) };
 }
 
 async function serve(request) {
-  const [name, user] = request.url.split("/").slice(1).map(decodeURIComponent);
-  if (!name || !(user ? ["PUT", "DELETE"] : ["GET"]).includes(request.method))
+  const [path] = request.url.split("?"); // A query is no part of a name.
+  const [name, user, ...more] = path.split("/").slice(1).map(decodeURIComponent);
+  if (!name || more.length > 0 || !(user ? ["PUT", "DELETE"] : ["GET"]).includes(request.method))
     return [400, { error: "ask GET /FLAG, PUT /FLAG/USER or DELETE /FLAG/USER" }];
   if (user) {
     const dot = await node.update(`flag/${name}`, (values) => {

@@ -1,6 +1,8 @@
 /* The text of each error, and the names of notices and verdicts. */
 #include "gossip/gossip.h"
 
+#include <stdlib.h>
+
 const char *gossip_strerror(int error)
 {
     switch ((enum gossip_error)error) {
@@ -60,6 +62,11 @@ const char *gossip_strerror(int error)
         return "stopped before it was done";
     }
     return "unknown error";
+}
+
+void gossip_free(void *memory)
+{
+    free(memory);
 }
 
 const char *gossip_version(void)

@@ -17,7 +17,8 @@
 #include "gossip/gossip.h"
 
 /* Begins the fault of an archive that a user has compressed. */
-#define ARCHIVE_COMPRESSED "it is compressed with"
+#define ARCHIVE_MAGIC_START "gsparch" /* Of all versions. */
+#define ARCHIVE_COMPRESSED  "it is compressed with"
 
 enum archive_kind {
     ARCHIVE_RECORD = 1,

@@ -271,7 +271,7 @@ def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: in
     except (ValueError, KeyError, TypeError):
         return kind(f"cannot {doing}: {body.decode(errors='replace').strip() or status}")
     if kind is Pruned:
-        reason = reason.replace("without --strict", "with accept_loss=True")
+        reason = reason.replace("with --accept-loss, or strict=0", "with accept_loss=True")
     return unconfirmed(answer["dot"]) if kind is Unconfirmed else kind(f"cannot {doing}: {reason}")
 
 

@@ -114,6 +114,7 @@ QUICK, SLOW = True, False
 Functions = dict[str, tuple[Any, ...]]
 
 CORE: Functions = {
+    "free": (QUICK, None, c_void_p),
     "author_name": (SLOW, c_int, c_void_p, c_uint32, c_char_p, c_size_t),
     "has": (QUICK, c_int, c_void_p, c_char_p),
     "health": (QUICK, c_int, c_void_p, c_size_t, POINTER(gossip_health)),
@@ -184,9 +185,7 @@ def _load(name: str, functions: Functions) -> SimpleNamespace:
     path = own if os.path.exists(own) else file
     try:
         handles = {SLOW: ctypes.CDLL(path), QUICK: ctypes.PyDLL(path)}
-        # The process may have replaced malloc(), and the library's handle would find libc's free().
-        library = SimpleNamespace(handle=handles[QUICK], free=ctypes.PyDLL(None).free)
-        library.free.restype, library.free.argtypes = None, [c_void_p]
+        library = SimpleNamespace(handle=handles[QUICK])
         for function, (speed, result, *arguments) in functions.items():
             call = handles[speed][f"gossip_{function}"]
             call.restype, call.argtypes = result, arguments

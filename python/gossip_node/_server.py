@@ -48,6 +48,8 @@ def _words_of(options: Mapping[str, object]) -> list[bytes]:
 
 def encode_path(path: Path | bytes) -> bytes:
     encoded = os.fsencode(path)
+    if not encoded:
+        raise Invalid('the path is empty; write "." for the current folder')
     if b"\0" in encoded:
         raise Invalid(f"{path!r:.80} has a NUL; leave that out")
     return encoded

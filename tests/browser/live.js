@@ -29,7 +29,7 @@ async function launch(program, words, logName) {
   child.unref();
   for (; child.exitCode === null && child.signalCode === null; await pause(20)) {
     const ready = / address=(\S+).* page=(http:\/\/(\S+)\/) /.exec(fs.readFileSync(log, 'utf8'));
-    if (ready) return {child, address: ready[1], url: `${command('page', words[words.indexOf('--dir') + 1])}`.trim(), bare: ready[2], port: ready[3]};
+    if (ready) return {child, address: ready[1], url: `${command('page', words.includes('--dir') ? words[words.indexOf('--dir') + 1] : 'node')}`.trim(), bare: ready[2], port: ready[3]};
   }
   throw new Error(fs.readFileSync(log, 'utf8'));
 }

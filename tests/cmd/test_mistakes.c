@@ -171,12 +171,49 @@ static void test_mistakes_at_each_option(void **state)
                 expect_usage(command, type(command, "--%s=%s", row->name, values[i]), row->name);
             for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
                 expect_failure(command, type(command, "--%s=%s " STRAYS, row->name, values[i]));
-                /* The next word is its value, even if it looks like an option. */
                 if (row->value)
                     expect_failure(command, type(command, "--%s %s " STRAYS, row->name, values[i]));
             }
         }
     }
+}
+
+static void test_no_option_takes_another_as_its_value(void **)
+{
+    for (size_t verb = 0; verb < command_count; verb++) {
+        const struct command *command = commands[verb];
+
+        for (const struct command_option *row = command->options; row && row->name; row++) {
+            for (const struct command_option *next = command->options; row->value && next->name;
+                 next++)
+                expect_usage(command, type(command, "--%s --%s", row->name, next->name), "with =");
+            if (row->value)
+                expect_usage(command, type(command, "--%s --help", row->name), "with =");
+        }
+    }
+}
+
+/* The parser is asked directly, because most options would refuse these values. */
+static void test_a_second_value_is_refused(void **)
+{
+    for (size_t verb = 0; verb < command_count; verb++) {
+        for (const struct command_option *row = commands[verb]->options; row && row->name; row++) {
+            char values[][2] = {"a", "a", "b"};
+            struct command_line line = {.command = commands[verb]};
+            char said[1024] = "";
+
+            complain_into(said, sizeof(said));
+            for (size_t i = 0; i < 3 && row->value; i++) {
+                command_line_set(&line, row, values[i]);
+                assert_int_equal(line.ended, i == 2 && !row->repeats);
+            }
+            complain_into(nullptr, 0);
+        }
+    }
+    expect_usage(command_find("delete"), type(command_find("delete"), "--prefix a/ --prefix b/"),
+                 "--prefix takes one value");
+    expect_usage(command_find("keys"), type(command_find("keys"), "--dir a --dir b"),
+                 "--dir takes one value");
 }
 
 /* Each secret has these digits, at its beginning and at its end. */
@@ -223,7 +260,7 @@ static void expect_kept(const struct command *command, const char *before, const
 
 static void test_no_message_quotes_a_secret(void **)
 {
-    static const char *const befores[] = {"", "stray ", STRAYS " ", "-- ", "--", "-", "--stray="};
+    static const char *const befores[] = {"", "stray ", (STRAYS " "), "-- ", "--", "-", "--stray="};
 
     assert_int_equal(setenv("GOSSIP_API_TOKEN", TOKEN, 1), 0);
     for (size_t i = 0; i < command_count * (sizeof(secrets) / sizeof(secrets[0])); i++) {
@@ -268,6 +305,23 @@ static void test_no_message_quotes_a_secret_in_place_of_its_file(void **)
                "/dev/a/long/path/gossip-cluster-key"));
 }
 
+static void test_slips_show_no_secret_and_names_are_none(void **)
+{
+    static const char *const paths[] = {"secrets/production/gossip/cluster.key",
+                                        "gossip1_production_eu_west_node_01/cluster.key"};
+
+    expect_kept(command_find("get"), "k --token=", TOKEN, "--token");
+    expect_kept(command_find("proof"), "--cluster gossip-cluster-key 1 seed ", HEX32 HEX32,
+                "name its file");
+    expect_kept(command_find("join"), "gossip2_abc ", HEX32, "needs quotes");
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        struct outcome outcome = type(command_find("init"), "--cluster %s", paths[i]);
+
+        expect(outcome.code != EXIT_USAGE && strstr(outcome.said, "/cluster.key"),
+               command_find("init"), &outcome);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,7 +329,10 @@ int main(void)
         cmocka_unit_test(test_unknown_options_are_refused),
         cmocka_unit_test(test_other_words_with_one_dash_do_not_ask_for_help),
         cmocka_unit_test(test_mistakes_at_each_option),
+        cmocka_unit_test(test_no_option_takes_another_as_its_value),
+        cmocka_unit_test(test_a_second_value_is_refused),
         cmocka_unit_test(test_no_message_quotes_a_secret),
+        cmocka_unit_test(test_slips_show_no_secret_and_names_are_none),
         cmocka_unit_test(test_no_message_quotes_a_secret_in_place_of_its_file),
     };
     char place[256];

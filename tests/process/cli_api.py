@@ -119,7 +119,9 @@ class FileTest(SidecarFixture):
         for text in READER, LINES, "/a/" + READER[:15] + "/" + READER[15:]:
             result = gossip("node", "--dir", self.n1, "--check", "--api", "127.0.0.1:0", "--api-tokens", text)
             self.check(result, CONFIGURATION, err="no token itself")
-            self.assertNotIn(READER[15:], result.err)
+            self.assertNotIn(READER[15:], result.err + result.out.decode())
+        result = gossip("node", "--dir", self.n1, "--config", self.path("tokens"))
+        self.assertTrue("--api-tokens" in result.err and READER[:8] not in result.err, result)
         self.refuse_node(self.n1, CONFIGURATION, "regular", "--api", "127.0.0.1:0", "--api-tokens", self.root)
         for lines, mode, code, error in (
                 *((LINES, mode, PERMISSION, "600 or 640") for mode in (0o644, 0o602, 0o660)),
@@ -212,6 +214,8 @@ class FileTest(SidecarFixture):
                 (f"{READER} raed\n{WRONG} read\n{WRITER} write a/ b\n", 0o600, "line 1", [401, 200]),
                 (f"{READER} read\n{WRONG} raed\n", 0o644, "600 or 640", [401, 401]),
                 (f"{READER} read\n{WRONG}\n", 0o600, "line 2", [200, 401]),
+                (f"{WRONG} read\n\n{READER} write\n  cart/\n", 0o600, "line 4", [401, 200]),
+                (f"{READER} read\n{WRONG} write\n{WRONG} read cart/\n", 0o600, "line 3", [200, 401]),
                 (LINES.encode("utf-16"), 0o600, "UTF-8", [401, 401]),
                 (f"{WRONG} read\n", 0o644, "600 or 640", [401, 401])):
             self.write_tokens(lines, mode)

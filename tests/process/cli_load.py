@@ -213,7 +213,7 @@ class LoadTest(CommandFixture):
         self.loads(b'{"header":"Hello","count":3}', {"header": b"Hello", "count": b"3"})
         self.loads(b'{"key":"a","value":"b","host":"h"}', {"a": b"b"})
         self.loads(b'{"kvs":[{"mod_revision":1}],"header":{},"key":"a","value":"b"}', {"a": b"b"})
-        self.warned(self.loads(b'{"a":1,\n"a":2}', {"a": b"2"}), "comes again at line 2")
+        self.check(self.load(b'{"a":1,\n"a":2}'), NO, err=["line 2", "another value in line 1"])
         self.warned(self.loads(b'{"key":"a","value":1}\n{"current":"v2","host":"h"}', {"a": b"1"}), "line 2: left out 1")
         self.assertEqual(self.loads(b'{"current":"w1"}', {}).err, "")
         self.warned(self.load(json.dumps({f"k{i}": "" for i in range(34000)}).encode(), "--check"), "34000 new")
@@ -250,7 +250,7 @@ class LoadTest(CommandFixture):
     def test_blanks_around_keys(self):
         self.begin()
         for pipe in False, True:
-            self.warned(self.loads(b'key,value\na,0\nb ,1\n" c",2\nb ,3\n', {"a": b"0", "b": b"3", "c": b"2"}, pipe=pipe),
+            self.warned(self.loads(b'key,value\na,0\nb ,1\n" c",2\nb ,1\n', {"a": b"0", "b": b"1", "c": b"2"}, pipe=pipe),
                         "blanks around 3 keys, first in line 3")
         rows = b"".join(b"k%d,1\n" % i for i in range(200))
         for text in b"key,value\na,1\n" + rows + b"a ,2\n", b"key,value\n a,1\n" + rows + b"a,2\n":
@@ -339,17 +339,17 @@ class LoadTest(CommandFixture):
     def test_rows_are_counted_alike_in_a_file_and_a_pipe(self):
         self.begin()
         rows = b"key,value\na,1\nb,2\na,3\n"
-        for options in ["--json"], ["--json", "--check"], ["--json", "--skip-same"]:
+        for options in (["--json", "--take-last", *more] for more in ([], ["--check"], ["--skip-same"])):
             for result in self.load(rows, *options), gossip("load", "--dir", self.directory, *options, "-", stdin=rows):
                 self.assertEqual(json.loads(result.out)["rows"], 3, result)
 
     def test_doubtful_rows_are_named(self):
         self.begin()
-        self.warned(self.load(b"key,value,ttl\na,1,\n#tea,2,1h\na,2,\na,3,\n", "--json"), '"ttl"', "do not expire",
-                    "line 2: the key a comes again at line 4", "line 4: the key a comes again at line 5",
-                    "line 3: CSV has no comments",
+        self.warned(self.load(b"key,value,ttl\na,1,\n#tea,2,1h\na,2,\na,3,\n", "--json", "--take-last"), '"ttl"',
+                    "do not expire", "line 3: CSV has no comments",
                     out=b'{"keys":2,"written":2,"skipped":0,"repeated":2,"range":"n1:1..n1:2","rows":4}\n')
-        self.warned(self.load(json.dumps([{"key": "b", "value": i} for i in range(30)]).encode()), "29 rows")
+        self.warned(self.load(b"".join(b"b=%d\n" % i for i in range(30)), "--format", "env"), "29 rows",
+                    "line 1: the key b comes again at line 2;")
         self.assertEqual(self.held(), {"#tea": [b"2"], "a": [b"3"], "b": [b"29"]})
 
     def test_json_as_people_have_it(self):
@@ -493,7 +493,7 @@ class LoadTest(CommandFixture):
         self.assertEqual(self.held(), values)
         self.check(self.load(data, "--skip-same", "--json"), OK, b'{"keys":1104,"written":0,"skipped":1104,"rows":1104}\n')
         self.check(self.load(line_of("empty", b""), "--skip-same"), OK, b"1 key: 1 written, 0 skipped\n")
-        self.assertIn("keys may be missing", self.load(b"\n".join(view.split(b"\n")[:3])).err)
+        self.check(self.load(b"\n".join(view.split(b"\n")[:3])), NO, b"", "cut short")
         self.assertIn("keys may be missing", self.load(b'{"current":"w1","incomplete":true}').err)
 
     def test_csv_as_it_is_saved(self):
@@ -516,7 +516,7 @@ class LoadTest(CommandFixture):
         for start, bad, words in (
                 (csv, b"k,1,5", "too many"), (csv, b"k", "too few"), (csv, b",v", "empty"), (csv, b"k ,v", "blanks"),
                 (csv, b'k,"v\nk,v\n', "quote"), (csv, b'k,"v"v', "quote"), (csv, b"k,\xe4", "UTF-8"),
-                (csv, b"k," + b"v" * 65537, "--payload-max"), (csv, b"k," + b"v" * 1000001, "no node takes"),
+                (csv, b"l," + b"v" * 65537, "--payload-max"), (csv, b"k," + b"v" * 1000001, "no node takes"),
                 (csv, b"k" * (17 << 20), "16 MiB"), (view, b'{"key":"k"', "no whole line"),
                 (view, b'{"key":"k","values":[' + b"{}," * 200000 + b"{}]}", "100000 parts"),
                 (view, b'{"key":"k","values":[{"data":null}]}', "no data"), (view, line_of("k\0", b""), "zero"),
@@ -535,7 +535,7 @@ class LoadTest(CommandFixture):
             result = gossip("load", "--dir", self.directory, "-", stdin=b"key,value\na,1\nb,2\n" + bad + b"\ne,5\n")
             self.check(result, NO, b"", ["line 4:", "--skip-same"])
             self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"]})
-        result = gossip("load", "--dir", self.directory, "--skip-same", "-", stdin=b"key,value\na,1\nb,0\nb,2\nc,3\n")
+        result = gossip("load", "--dir", self.directory, "--skip-same", "--take-last", "-", stdin=b"key,value\na,1\nb,0\nb,2\nc,3\n")
         self.check(result, OK, b"4 keys: 3 written, 1 skipped\n")
         self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"], "c": [b"3"]})
 

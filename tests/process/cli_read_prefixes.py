@@ -114,9 +114,9 @@ class PrefixesTest(SidecarFixture):
     def test_a_refusal_advises_what_can_be_done(self):
         self.write_tokens(f"{LIMITED} read cart/ price/ write cart/\n")
         self.up()
-        self.assertRegex(self.call("get", "wage/ann").err, "name a key or a prefix under cart/ or price/$")
+        self.assertRegex(self.call("get", "wage/ann").err, "name a key or a prefix under cart/ or price/ .*`TOKEN read write cart/`$")
         for words in ("status", "--exit-code"), ("peers",):
-            self.assertRegex(self.call(*words).err, "takes no key, so use a token that reads all")
+            self.assertRegex(self.call(*words).err, "takes no key; .*to read all keys, the token needs")
 
     def test_a_stream_ends_when_its_token_is_narrowed(self):
         self.up()

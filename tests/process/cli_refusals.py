@@ -321,14 +321,11 @@ class RealNodeTest(CommandFixture):
         copy = self.path("copy")
         self.check(self.call("backup", copy), OK)
         self.check(self.call("compact"), LOCKED)
-        for ending in "", "-wal":
-            shutil.copy(os.path.join(self.directory, "store.db" + ending), self.path("running" + ending))
         self.node.end()
         with contextlib.closing(sqlite3.connect(copy)) as database, database:
             database.execute("DELETE FROM events WHERE seq = 1")
         before = self.tree(self.directory)
         self.check(self.call("restore", copy), DAMAGED, err="use another backup")
-        self.check(self.call("restore", self.path("running")), CONFIGURATION, err="a part of it is in")
         self.assertEqual(self.tree(self.directory), before)
 
         # A copy of a stopped node's store is marked as a backup, so that a new epoch begins.

@@ -113,6 +113,30 @@ class TablesTest(CommandFixture):
                                       self.refusal(method, "%s?%s=%s&last" % (path, name, word)))
         self.assertEqual(self.state(), before)
 
+    def test_no_part_of_a_request_is_ignored(self):
+        before = self.state()
+        for method, path, parameters in self.routes():
+            if not path.startswith("/v1/"):
+                continue
+            base = "%s?%s&" % (path, NEEDED.get(path, "_=1"))
+            with self.subTest(method=method, path=path):
+                self.assertIn("argument ctx is not known", self.refusal(method, base + "full&colour=0&_=7&ctx=1"))
+                for name in set(parameters) - {"full", "colour", "former", "short", "a", "b"}:
+                    hint = json.loads(self.ask(method, f"{path}?{name}x=1")[2])["hint"]
+                    self.assertTrue(hint.startswith(f"the nearest is {name};"), hint)
+                    if parameters[name].get("type") != "string":
+                        self.assertIn(f"argument {name} ", self.refusal(method, f"{path}?{name}=maybe"))
+                self.assertIn("second time", self.refusal(method, base + "full=0&full=1"))
+                self.assertEqual(self.ask(method, base, b"\x1f\x8b", {"Content-Encoding": "gzip"})[0], 415)
+                if "requestBody" not in self.description["paths"][path][method.lower()] and \
+                        path not in ("/v1/view", "/v1/watch", "/v1/wait") and (method, path) != ("DELETE", "/v1/value"):
+                    self.assertIn("takes no body", self.refusal(method, base, body=b"prefix=cart/"))
+        self.assertEqual(self.state(), before)
+        for target, nearest in ("/v1/keys?key=a", "prefix"), ("/v1/log?prefix=a", "key"):
+            self.assertIn(f"the nearest is {nearest};", json.loads(self.ask("GET", target)[2])["hint"])
+        self.assertEqual(self.ask("PUT", "/v1/value?key=k", b"", {"Content-Encoding": "identity"})[0], 200)
+        self.assertEqual(self.ask("GET", "/healthz?t=1")[0], 200)  # A balancer may add that, and it selects nothing.
+
     def test_reads_take_all_spellings(self):
         self.member("n2")
         for method, path, parameters in self.routes():
@@ -120,10 +144,6 @@ class TablesTest(CommandFixture):
                 continue
             base = "%s?%s&" % (path, NEEDED.get(path, "_=1"))
             with self.subTest(path=path):
-                status, headers, _ = self.ask("GET", base + "ctx=1")
-                self.assertEqual(status, self.ask("GET", base)[0])
-                if status == 200:
-                    self.assertIn("ctx", headers["Gossip-Notice"])
                 for name in (name for name in parameters if parameters[name].get("type") == "boolean"
                              and name + "=" not in base):
                     for words in ON, OFF:

@@ -106,6 +106,18 @@ class FlagServiceTest(SidecarFixture):
         self.do("delete", "flag/a")
         wait_until(lambda: self.flag(port, "GET", "/a")["users"] == [], "the flag is gone")
 
+    def test_a_ttl_stays_and_a_query_is_no_name(self):
+        self.up()
+        self.do("put", "flag/a", '{"users":["ann"],"changes":0}', "--ttl", "1h")
+        self.do("put", "flag/foreign", "on")
+        port = self.serve()
+        self.assertEqual(self.flag(port, "PUT", "/a/bob?why=new")["users"], ["ann", "bob"])
+        self.assertEqual(self.flag(port, "GET", "/a?t=1")["users"], ["ann", "bob"])
+        self.assertEqual(json.loads(self.do("get", "flag/a", "--json"))["values"][0]["ttl_ms"], 3_600_000)
+        for method, target, error in ("PUT", "/foreign/ann", "another program"), ("PUT", "/a/bob/more", "ask GET"):
+            with self.assertRaisesRegex(AssertionError, error):
+                self.flag(port, method, target)
+
 
 class SettingsFolderTest(SidecarFixture):
     PATH = os.path.dirname(GOSSIP) + os.pathsep + os.environ["PATH"]
@@ -167,6 +179,20 @@ class SettingsFolderTest(SidecarFixture):
         self.do("undo", f"{dots[1]}..{dots[2]}", "--key", "site/manifest", "--yes")
         self.assertEqual(apply(), 0)
         self.assertEqual([Path(self.path("live/" + name)).read_bytes()[:2] for name in "01"], [b"a\n"] * 2)
+
+    def test_undo_brings_no_local_edit_back(self):
+        self.up()
+        self.follow(self.n1)
+        self.push("a", 2)
+        for edit in (lambda: Path(self.path("live/1")).write_text("edited\n", encoding="ascii"),
+                     lambda: Path(self.path("live/more")).write_text("added\n", encoding="ascii"),
+                     lambda: os.unlink(self.path("live/1"))):
+            self.await_reload("a", 2)
+            edit()
+            dot = self.push("b", 2)
+            self.await_reload("b", 2)
+            self.do("undo", dot, "--yes")
+        self.await_reload("a", 2)
 
     def test_private_files_stay_private_and_git_stays_at_home(self):
         self.up()

@@ -11,7 +11,7 @@ import sys
 import pytest
 from support import PATIENCE, QUICK
 
-from gossip_node import Clock, Error, _library
+from gossip_node import Clock, Error, Invalid, Node, _library, connect
 
 # It reaches each call whose memory Python frees, and each one that calls back into Python.
 USE = f"""
@@ -51,6 +51,19 @@ def run(place, *words, **variables):
 def test_another_allocator(tmp_path):
     allocator = ctypes.util.find_library("jemalloc") or pytest.skip("there is no jemalloc")
     run(tmp_path, USE, LD_PRELOAD=allocator)
+
+
+def test_the_heap_checks_of_glibc(tmp_path):
+    checks = ctypes.util.find_library("c_malloc_debug") or pytest.skip("glibc has no heap checks here")
+    run(tmp_path, USE, LD_PRELOAD=checks, MALLOC_CHECK_="3")
+
+
+def test_an_empty_name_is_not_the_current_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for call in lambda: Node("", name="n1", founds=True, **QUICK), lambda: connect(""):
+        with pytest.raises(Invalid, match='write "."'):
+            call()
+    assert not os.listdir()
 
 
 def test_a_subinterpreter(tmp_path):

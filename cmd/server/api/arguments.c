@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cmd/args/nearest.h"
 #include "cmd/base/units.h"
 
 enum { NAME_SHOWN = 64 };
@@ -96,13 +97,39 @@ static void begin_misfit(struct misfit *misfit, const char *name, const char *fa
     text_print(&misfit->error, " %s", fault);
 }
 
+/* Some routes call their filter prefix, and others key. */
+static const char *find_nearest(const struct route *route, const char *name)
+{
+    const char *twin = is_same(name, "key") ? "prefix" : is_same(name, "prefix") ? "key" : "";
+    size_t least = strnlen(name, NAME_SHOWN) / 3 + 2;
+    const char *nearest = nullptr;
+
+    if (find_in(route->parameters, twin))
+        return twin;
+    for (const struct route_parameter *known = route->parameters; known && known->name; known++) {
+        size_t distance = nearest_distance(known->name, name);
+
+        if (known->text && distance < least) {
+            least = distance;
+            nearest = known->name;
+        }
+    }
+    return nearest;
+}
+
 static void explain_unknown(const struct route *route, const char *name, struct misfit *misfit)
 {
+    const char *nearest = find_nearest(route, name);
+    size_t count = 0;
+
     begin_misfit(misfit, name, "is not known");
+    if (nearest)
+        text_print(&misfit->hint, "the nearest is %s; ", nearest);
     text_print(&misfit->hint, "%s %s takes%s", route->method, route->path,
                route->parameters ? "" : " none");
     for (const struct route_parameter *known = route->parameters; known && known->name; known++)
-        text_print(&misfit->hint, "%s %s", known == route->parameters ? "" : ",", known->name);
+        if (known->text)
+            text_print(&misfit->hint, "%s %s", count++ == 0 ? "" : ",", known->name);
 }
 
 static void explain_number(const struct route_parameter *parameter, struct misfit *misfit)
@@ -132,8 +159,8 @@ static bool is_repeated(const struct api_request *request, const struct api_argu
            (first->size > 0 && memcmp(first->value, argument->value, first->size) != 0);
 }
 
-/* Fills misfit if something is wrong. Returns whether a read goes on in spite of it. */
-static bool judge(const struct route *route, const struct api_request *request,
+/* Fills misfit if something is wrong. */
+static void judge(const struct route *route, const struct api_request *request,
                   const struct api_argument *argument, struct misfit *misfit)
 {
     const struct route_parameter *parameter = find_parameter(route, argument->name);
@@ -143,11 +170,9 @@ static bool judge(const struct route *route, const struct api_request *request,
         parameter->type != PARAMETER_BYTES) { /* C would read it only up to there. */
         begin_misfit(misfit, argument->name, "has a zero byte");
         text_add(&misfit->hint, "leave out the %00");
-        return false;
-    }
-    if (!parameter) {
+    } else if (!parameter) {
         explain_unknown(route, argument->name, misfit);
-    } else if (is_repeated(request, argument)) {
+    } else if (!is_same(argument->name, "_") && is_repeated(request, argument)) {
         begin_misfit(misfit, argument->name, "is given a second time, with another value");
         text_add(&misfit->hint, "give it once");
     } else if (parameter->type == PARAMETER_FLAG && read_flag(argument) < 0) {
@@ -155,9 +180,7 @@ static bool judge(const struct route *route, const struct api_request *request,
         text_add(&misfit->hint, "write 1, true, yes or on; or 0, false, no or off");
     } else if (parameter->type > PARAMETER_FLAG && !read_number(parameter, argument, &number)) {
         explain_number(parameter, misfit);
-        return false;
     }
-    return true;
 }
 
 static bool has_misfit(const struct misfit *misfit)
@@ -177,18 +200,24 @@ bool route_check(const struct route *route, const struct api_request *request,
     struct misfit misfit = {{0}, {0}};
     bool fits;
 
+    if (request->is_encoded) {
+        api_answer_error(response, 415, EXIT_USAGE,
+                         "the body is compressed or otherwise encoded; nothing was done",
+                         "send it as it is, without Content-Encoding; to store compressed bytes, "
+                         "leave out only that header");
+        return false;
+    }
     if (request->condition && !route_is_read(request)) {
         text_print(&misfit.error, "the header %s is not honoured", request->condition);
         text_add(&misfit.hint, "use the argument if=absent, or if=unchanged with the context of a "
                                "read; once makes a repeated write harmless");
     }
-    for (size_t i = 0; i < request->argument_count && !has_misfit(&misfit); i++) {
-        if (!judge(route, request, &request->arguments[i], &misfit) || !route_is_read(request))
-            continue;
-        if (misfit.error.size > 0 && response->notice.size == 0)
-            text_print(&response->notice, "%s, and was ignored", misfit.error.data);
-        clear_misfit(&misfit);
+    if (request->size > 0 && !route->body && !route->takes_token && !has_misfit(&misfit)) {
+        text_print(&misfit.error, "%s %s takes no body", route->method, route->path);
+        text_add(&misfit.hint, "put the arguments into the URL, as curl does with --url-query");
     }
+    for (size_t i = 0; i < request->argument_count && !has_misfit(&misfit); i++)
+        judge(route, request, &request->arguments[i], &misfit);
     for (const struct route_parameter *at = route->parameters; at && at->name; at++) {
         if (has_misfit(&misfit) || !at->is_needed || find_argument(request, at->name))
             continue;

@@ -106,7 +106,6 @@ void api_handle(struct api *api, const struct api_request *request,
                 struct api_response *ret_response)
 {
     struct api_request routed = *request;
-    struct api_response checked = {0};
     bool is_array;
 
     *ret_response = (struct api_response){0};
@@ -120,10 +119,9 @@ void api_handle(struct api *api, const struct api_request *request,
         return;
     if (routed.route->probe) {
         routed.route->probe(api, ret_response);
-    } else if (api->failed < 0) {
-        api_answer_failure(ret_response, api->failed);
-    } else if (!route_check(routed.route, request, &checked)) {
-        *ret_response = checked;
+    } else if (api_failure(api) < 0) {
+        api_answer_failure(ret_response, api_failure(api));
+    } else if (!route_check(routed.route, request, ret_response)) {
         return;
     } else if (routed.route->handle) {
         if (!api_put_read_off(api, &routed, ret_response))
@@ -135,8 +133,5 @@ void api_handle(struct api *api, const struct api_request *request,
         api_make_array(ret_response);
         api_answer_as(ret_response, API_JSON);
     }
-    if (ret_response->notice.size == 0 && checked.notice.size > 0)
-        text_add(&ret_response->notice, checked.notice.data);
     api_tell_completeness(api, &routed, ret_response);
-    api_response_clear(&checked);
 }

@@ -436,7 +436,7 @@ void api_handle_metrics(struct api *api, struct api_response *response)
     const struct subject subject = api_subject(api);
     struct figures all;
 
-    if (api->failed < 0 || !gather(api, &subject, &all)) {
+    if (api_failure(api) < 0 || !gather(api, &subject, &all)) {
         api_answer_failure(response, api->failed < 0 ? api->failed : GOSSIP_ERR_NOMEM);
         return;
     }

@@ -353,10 +353,10 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
 {
     struct api_response response = {0};
     struct subject subject = api_subject(api);
-    bool done = api->failed == GOSSIP_OK && is_over(&subject, wait, is_late);
-    int error = api->failed;
+    int error = api_failure(api);
+    bool done = error == GOSSIP_OK && is_over(&subject, wait, is_late);
 
-    if (!done && !is_late && error == GOSSIP_OK)
+    if (!done && !is_late && api->failed == GOSSIP_OK)
         return false;
     if (error == GOSSIP_OK)
         subject.names = api_names(api, false, wait->folding);

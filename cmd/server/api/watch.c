@@ -21,7 +21,7 @@
  * says that there is more. */
 enum { NOTICE_MAX = 400 };
 
-/* Events of other keys wake a strict watch at most so often. */
+/* Events of other keys wake a watch that says "passed" at most so often. */
 enum { PASSED_PAUSE_MS = 100 };
 
 /* With more than about 300 authors, the basis does not fit, and watches share no lines. */
@@ -39,12 +39,13 @@ struct api_watch {
     uint64_t beyond;    /* ... and up to this one, a new request would name no more of them. */
     uint64_t passed_ms; /* When it last said "passed". */
     uint64_t beat_ms;   /* When its next heartbeat is due; UINT64_MAX: never. */
-    bool is_strict;
-    bool has_passed; /* Events that it does not show, since the last cursor that it has. */
-    bool all;        /* Also show events that nodes write for themselves. */
-    bool cursors;    /* In text, begin each line with its cursor. */
-    bool senders;    /* In JSON, say which peer brought the event. */
-    bool only_keyed; /* Show only puts and deletes whose key begins with prefix. */
+    bool is_strict;     /* It fails where it would pass events that it cannot show. */
+    bool says_passed;   /* Lines "passed" move the cursor over the events that it leaves out. */
+    bool has_passed;    /* Events that it does not show, since the last cursor that it has. */
+    bool all;           /* Also show events that nodes write for themselves. */
+    bool cursors;       /* In text, begin each line with its cursor. */
+    bool senders;       /* In JSON, say which peer brought the event. */
+    bool only_keyed;    /* Show only puts and deletes whose key begins with prefix. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     size_t looked; /* Events that were looked at and not shown in this turn. */
     struct plain_columns columns;
@@ -298,7 +299,7 @@ static int skip(struct api_watch *watch)
     int result = watch->only_keyed ? reader_skip(watch->reader, watch->prefix, until) : SKIPPED_ALL;
 
     if (host_reader_unread(watch->reader) != unread)
-        watch->has_passed = watch->is_strict;
+        watch->has_passed = watch->says_passed;
     return result;
 }
 
@@ -310,7 +311,7 @@ static bool is_ready(struct api_stream *stream)
     if (watch->left == 0 || watch->mark != 0 || skip(watch) != SKIPPED_ALL ||
         host_reader_unread(watch->reader) <= gossip_last_delivery(gossip))
         return true;
-    /* Pruning waits until a strict watch has sent its new cursor. A store's limit would not wait.
+    /* Pruning waits until such a watch has sent its new cursor. A store's limit would not wait.
      */
     if (!watch->has_passed)
         stream->needs_from = host_reader_unread(watch->reader);
@@ -407,7 +408,7 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
             return add_passed(watch, ret_line);
         if (found <= 0)
             return found < 0 ? found : API_STREAM_WAITS;
-        watch->has_passed = watch->is_strict;
+        watch->has_passed = watch->says_passed;
         if (found == READER_PASSED ||
             (!watch->all &&
              (!log_is_published(&event) || host_reader_notes(watch->reader)->is_void)) ||
@@ -450,7 +451,10 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     watch->left = api_number(request, "count", UINT64_MAX);
     watch->mark = api_is_set(request, "current") ? gossip_last_delivery(subject->gossip) + 1 : 0;
     watch->only_keyed = prefix != NULL;
-    watch->is_strict = api_is_set(request, "strict");
+    watch->is_strict = api_argument(request, "strict")
+                           ? api_is_set(request, "strict")
+                           : after.size > 0 && strcmp(after.data, "now") != 0;
+    watch->says_passed = api_is_set(request, "strict") || api_is_set(request, "passed");
     if (api_is_set(request, "heartbeat"))
         watch->stream.due_ms = now_ms() + HEARTBEAT_MS;
     watch->beat_ms = watch->stream.due_ms;
@@ -464,8 +468,9 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     if (error >= 0 && (after.size == 0 || place(watch, subject, after.data, response, &notice)))
         error = find_start(watch, subject, &notice);
     if (error == GOSSIP_ERR_PRUNED)
-        api_answer_explained(response, 410, EXIT_MISSED, &notice,
-                             "rebuild what depends on them, and go on once without --strict");
+        api_answer_explained(
+            response, 410, EXIT_MISSED, &notice,
+            "rebuild what depends on them, and go on once with --accept-loss, or strict=0");
     api_answer_stream(&watch->stream, error, request->plain ? API_TEXT : API_LINES, response);
     if (response->stream)
         response->notice = notice;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -89,6 +90,19 @@ static const char *find_condition(struct connection *connection)
     return NULL;
 }
 
+static bool has_other(struct connection *connection, const char *header, const char *usual)
+{
+    const char *value = connection_header(connection, header);
+
+    return value && *value && strcasecmp(value, usual) != 0;
+}
+
+static bool is_encoded(struct connection *connection)
+{
+    return has_other(connection, "Content-Encoding", "identity") ||
+           has_other(connection, "Transfer-Encoding", "chunked");
+}
+
 /* After the HEAD of a stream, libmicrohttpd 0.9.75 sends a last chunk, which a client would take
  * for its next answer. */
 static bool ends_connection(const struct exchange *exchange)
@@ -170,6 +184,7 @@ static bool handle(struct exchange *exchange, const char *method, const char *pa
                               .arguments = arguments,
                               .argument_count = count,
                               .condition = find_condition(exchange->connection),
+                              .is_encoded = exchange->size > 0 && is_encoded(exchange->connection),
                               .asker = exchange->http->asker,
                               .permit = exchange->caller->permit,
                               .is_verb = is_verb,

@@ -27,10 +27,8 @@ void checker_read_verdict(struct checker *checker, unsigned number,
                        number + 1, (int)row, gossip_strerror(opened));
     if (row == ROW_OUT)
         is_right = verdict == GOSSIP_ERR_LEFT || verdict == GOSSIP_ERR_EVICTED;
-    else if (row == ROW_NEW && !standing.is_full) /* A full disk may not have saved the stage. */
-        is_right = verdict == GOSSIP_ERR_INDEXING;
-    else if (row == ROW_NEW)
-        is_right = is_right || verdict == GOSSIP_ERR_INDEXING;
+    else if (row == ROW_NEW) /* A full disk may not have saved the stage. */
+        is_right = (is_right && standing.is_full) || verdict == GOSSIP_ERR_INDEXING;
     else if (row != ROW_READY && standing.running_ms < GOSSIP_READ_WAIT_MS)
         is_right = verdict == GOSSIP_ERR_INDEXING;
     if (!is_right)

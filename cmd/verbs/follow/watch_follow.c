@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/ioctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
@@ -33,6 +35,8 @@ enum {
     SAVE_MS = 200, /* The time between two writes of the cursor file. */
     /* With --confirm: stop reading events if so many shown ones are not confirmed. */
     AHEAD_MAX = 1000,
+    /* A confirmation may repeat its event. Endless input without a line is refused. */
+    CONFIRMATION_MAX = 16 << 20,
     /* A node that starts in the directory wakes us. One behind a proxy's socket does not. */
     SOCKET_RETRY_MS = 1000,
     CURSOR_SHOWN_MAX = 256 /* Errors do not show a longer cursor. */
@@ -54,48 +58,30 @@ static void end_without_memory(struct watch *watch)
     end(watch, EXIT_MEMORY);
 }
 
-static void save(struct watch *watch)
+static bool awaits_reader(const struct watch *watch)
 {
-    const struct text *cursor = watch->confirms ? &watch->confirmed : &watch->cursor;
-    enum exit_code code;
-
-    if (!watch->is_unsaved || !watch->file)
-        return;
-    watch->is_unsaved = false;
-    code = cursor_file_write(watch->file, cursor->data);
-    watch->saved_ms = now_ms();
-    if (code != EXIT_OK)
-        end(watch, code);
-}
-
-/* How long until we must save the cursor; -1: nothing to save. */
-static int save_timeout_ms(const struct watch *watch)
-{
-    uint64_t due_ms = watch->saved_ms + SAVE_MS;
-    uint64_t now = now_ms();
-
-    if (!watch->is_unsaved || !watch->file)
-        return -1;
-    return now >= due_ms ? 0 : (int)(due_ms - now);
+    return watch->confirms || watch->follows_pipe;
 }
 
 /* Keeps the cursor of an event that will be shown next, until it is confirmed. */
-static void expect_confirmation(struct watch *watch, const char *cursor, size_t size)
+static void expect_confirmation(struct watch *watch, const char *cursor, size_t size,
+                                size_t line_size)
 {
     struct text *lines = &watch->unconfirmed;
 
-    if (!watch->confirms)
+    if (!awaits_reader(watch))
         return;
     if (watch->unconfirmed_start > lines->size / 2) {
         lines->size -= watch->unconfirmed_start;
         memmove(lines->data, lines->data + watch->unconfirmed_start, lines->size);
         watch->unconfirmed_start = 0;
     }
-    text_add_bytes(lines, cursor, size);
-    text_add(lines, "\n");
-    watch->unconfirmed_count++;
+    watch->lined_up += line_size;
+    text_print(lines, "%" PRIu64 " %.*s\n", watch->lined_up, (int)size, cursor);
     if (lines->failed)
         end_without_memory(watch);
+    else
+        watch->unconfirmed_count++;
 }
 
 /* Marks the oldest unconfirmed event as confirmed. Returns false if there is none. */
@@ -106,14 +92,59 @@ static bool confirm_next(struct watch *watch)
 
     if (watch->unconfirmed_count == 0)
         return false;
-    cursor = watch->unconfirmed.data + watch->unconfirmed_start;
+    cursor = strchr(watch->unconfirmed.data + watch->unconfirmed_start, ' ') + 1;
     size = strcspn(cursor, "\n");
+    watch->unconfirmed_start = (size_t)(cursor - watch->unconfirmed.data) + size + 1;
     watch->confirmed.size = 0;
-    text_add_bytes(&watch->confirmed, cursor, size);
-    watch->unconfirmed_start += size + 1;
-    watch->unconfirmed_count--;
+    if (--watch->unconfirmed_count == 0 && watch->cursor.size > 0)
+        text_add(&watch->confirmed, watch->cursor.data); /* A line "passed" may have moved it. */
+    else
+        text_add_bytes(&watch->confirmed, cursor, size);
     watch->is_unsaved = true;
     return true;
+}
+
+/* Confirms the events whose lines have left the pipe. Lines of other writers only delay that. */
+static void confirm_taken(struct watch *watch)
+{
+    int unread;
+
+    if (!watch->follows_pipe || ioctl(STDOUT_FILENO, FIONREAD, &unread) < 0)
+        return;
+    while (watch->unconfirmed_count > 0 &&
+           strtoull(watch->unconfirmed.data + watch->unconfirmed_start, nullptr, 10) +
+                   (uint64_t)unread <=
+               watch->printed)
+        confirm_next(watch);
+    if (watch->confirmed.failed)
+        end_without_memory(watch);
+}
+
+static void save(struct watch *watch)
+{
+    const struct text *cursor = awaits_reader(watch) ? &watch->confirmed : &watch->cursor;
+    enum exit_code code = EXIT_OK;
+
+    confirm_taken(watch);
+    if (watch->is_unsaved && watch->file && !cursor->failed)
+        code = cursor_file_write(watch->file, cursor->data);
+    if (watch->is_unsaved || watch->unconfirmed_count > 0)
+        watch->saved_ms = now_ms();
+    watch->is_unsaved = false;
+    if (code != EXIT_OK)
+        end(watch, code);
+}
+
+/* How long until we must save the cursor; -1: nothing to save. */
+static int save_timeout_ms(const struct watch *watch)
+{
+    uint64_t due_ms = watch->saved_ms + SAVE_MS;
+    uint64_t now = now_ms();
+
+    if (!(watch->is_unsaved && watch->file) &&
+        !(watch->follows_pipe && watch->unconfirmed_count > 0))
+        return -1;
+    return now >= due_ms ? 0 : (int)(due_ms - now);
 }
 
 /* Each line on standard input confirms the next event. */
@@ -121,8 +152,10 @@ static void take_confirmations(struct watch *watch, const char *data, size_t siz
 {
     const char *end_of_data = data + size;
 
+    watch->heard += size;
     while ((data = memchr(data, '\n', (size_t)(end_of_data - data))) != NULL) {
         data++;
+        watch->heard = (size_t)(end_of_data - data);
         if (confirm_next(watch))
             continue;
         complain("standard input confirms more events than were shown; the reader must write one "
@@ -131,8 +164,14 @@ static void take_confirmations(struct watch *watch, const char *data, size_t siz
         end(watch, EXIT_NO);
         return;
     }
-    if (watch->confirmed.failed)
+    if (watch->heard > CONFIRMATION_MAX) {
+        complain("standard input has more than 16 MiB without the end of a line; the reader must "
+                 "write one line there for each event");
+        watch->is_deaf = true;
+        end(watch, EXIT_NO);
+    } else if (watch->confirmed.failed) {
         end_without_memory(watch);
+    }
 }
 
 static void hear_consumer(struct watch *watch)
@@ -205,7 +244,7 @@ static bool wait_ready(struct watch *watch, int descriptor, short events)
 /* Waits while the reader is too far behind. */
 static void wait_for_consumer(struct watch *watch)
 {
-    while (!watch->ended && watch->unconfirmed_count >= AHEAD_MAX)
+    while (!watch->ended && watch->confirms && watch->unconfirmed_count >= AHEAD_MAX)
         wait_once(watch, -1, 0);
 }
 
@@ -232,12 +271,27 @@ static void hear_last(struct watch *watch)
 
         if ((count < 0 && errno != EINTR) || (count == 0 && watch->signalled))
             return;
+        watch->signalled = watch->signalled || (count > 0 && waits[1].revents != 0);
         if (count > 0 && waits[0].revents != 0)
             hear_consumer(watch);
-        else if (count > 0)
-            watch->signalled = true;
         if (save_timeout_ms(watch) == 0)
             save(watch);
+    }
+}
+
+/* The same for a pipe: waits until the reader has emptied it or has gone. No poll() tells the
+ * former. */
+static void await_pipe(struct watch *watch)
+{
+    struct pollfd waits[] = {{.fd = STDOUT_FILENO}, {.fd = watch->signals, .events = POLLIN}};
+    int ms = 0;
+
+    while (watch->follows_pipe && watch->unconfirmed_count > 0 &&
+           watch->printed == watch->lined_up && !watch->signalled && poll(waits, 2, ms) <= 0) {
+        confirm_taken(watch);
+        if (save_timeout_ms(watch) == 0)
+            save(watch);
+        ms = ms < SAVE_MS ? ms + 1 : ms;
     }
 }
 
@@ -266,6 +320,7 @@ static void print(struct watch *watch, const char *data, size_t size)
 
         if (count >= 0) {
             data += count;
+            watch->printed += (uint64_t)count;
             size -= (size_t)count;
         } else if (errno == EPIPE) {
             end(watch, EXIT_OK);
@@ -282,7 +337,7 @@ static void set_cursor(struct watch *watch, const char *cursor, size_t size)
     text_add_bytes(&watch->cursor, cursor, size);
     if (watch->cursor.failed)
         end_without_memory(watch);
-    else if (!watch->confirms)
+    else if (!awaits_reader(watch))
         watch->is_unsaved = true;
 }
 
@@ -308,7 +363,7 @@ static uint64_t print_text(struct watch *watch, const char *data, size_t size)
         cursor = data;
         cursor_size = (size_t)(space - data);
         text_add_bytes(&lines, space + 1, (size_t)(newline - space));
-        expect_confirmation(watch, cursor, cursor_size);
+        expect_confirmation(watch, cursor, cursor_size, (size_t)(newline - space));
         size -= (size_t)(newline + 1 - data);
         data = newline + 1;
         count++;
@@ -331,12 +386,12 @@ static uint64_t print_json(struct watch *watch, const char *data, size_t size)
 
     for (const char *line = data, *next; line < data + size; line = next, count++) {
         next = (const char *)memchr(line, '\n', (size_t)(data + size - line)) + 1;
-        if (next < data + size && !watch->confirms)
-            continue; /* Without --confirm we need only the last cursor. */
+        if (next < data + size && !awaits_reader(watch))
+            continue; /* Then we need only the last cursor. */
         cursor.size = 0;
         is_read = is_read && json_read_cursor(line, (size_t)(next - line), &cursor);
         if (is_read && !cursor.failed)
-            expect_confirmation(watch, cursor.data, cursor.size);
+            expect_confirmation(watch, cursor.data, cursor.size, (size_t)(next - line));
     }
     if (!watch->ended)
         print(watch, data, size);
@@ -381,7 +436,7 @@ static uint64_t run_commands(struct watch *watch, const char *data, size_t size)
 static void pass(struct watch *watch, const char *cursor)
 {
     set_cursor(watch, cursor, strcspn(cursor, "\""));
-    if (!watch->confirms || watch->unconfirmed_count > 0 || watch->ended)
+    if (!awaits_reader(watch) || watch->unconfirmed_count > 0 || watch->ended)
         return;
     watch->confirmed.size = 0;
     text_add(&watch->confirmed, watch->cursor.data);
@@ -445,6 +500,7 @@ static void take_block(struct watch *watch, const char *block, size_t size)
     watch->line.size -= whole;
     memmove(watch->line.data, watch->line.data + whole, watch->line.size);
     watch->has_shown = true;
+    watch->has_place = watch->has_place || count > 0;
     if (watch->left != ALL)
         watch->left -= count < watch->left ? count : watch->left;
     if (save_timeout_ms(watch) == 0)
@@ -484,6 +540,8 @@ static enum exit_code follow(struct watch *watch)
 {
     const char *after = watch->cursor.size > 0 ? watch->cursor.data : watch->after;
     bool is_long = after && strlen(after) > CLIENT_ARGUMENT_MAX;
+    /* Who only looks at the events is told of a loss, and looks on. */
+    bool is_owed = !watch->accepts_loss && (watch->file || watch->after || watch->program.words);
     char number[24];
     struct text target = {0};
     struct http_head head;
@@ -497,8 +555,10 @@ static enum exit_code follow(struct watch *watch)
         client_add_argument(&target, "all", "1");
     if (watch->shows_former || watch->is_short)
         client_add_argument(&target, watch->shows_former ? "former" : "short", "1");
-    if (watch->is_strict)
-        client_add_argument(&target, "strict", "1");
+    client_add_argument(&target, "strict",
+                        watch->is_strict || (is_owed && watch->has_place) ? "1" : "0");
+    if (is_owed || watch->file)
+        client_add_argument(&target, "passed", "1");
     if (watch->key)
         client_add_argument(&target, "key", watch->key);
     if (after && !is_long)
@@ -626,6 +686,7 @@ static enum exit_code run_watch(struct watch *watch)
     const char *path = watch->directory.path;
     bool met = false;
 
+    watch->has_place = watch->cursor.size > 0 || watch->after;
     while (!watch->ended && watch->left > 0) {
         enum exit_code code = connect_and_follow(watch);
 
@@ -671,6 +732,7 @@ static enum exit_code run_watch(struct watch *watch)
             wait_for_node(watch, remote_is_url(path) ? REMOTE_RETRY_MS : SOCKET_RETRY_MS);
     }
     hear_last(watch);
+    await_pipe(watch);
     save(watch);
     return watch->code;
 }
@@ -680,9 +742,12 @@ static enum exit_code run_watch(struct watch *watch)
 static enum exit_code open_watch(struct watch *watch)
 {
     const char *path = watch->directory.path;
+    struct stat output;
     enum exit_code code;
     sigset_t signals;
 
+    watch->follows_pipe = watch->file && !watch->confirms && !watch->program.words &&
+                          fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode);
     signals_to_end(&signals);
     if (sigprocmask(SIG_BLOCK, &signals, &watch->program.mask) == 0)
         watch->signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);

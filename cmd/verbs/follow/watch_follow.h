@@ -25,6 +25,7 @@ struct watch {
     bool is_short;
     bool reconnects;
     bool is_strict;
+    bool accepts_loss;
     bool is_partial;
     struct program program;
     int signals;
@@ -38,17 +39,22 @@ struct watch {
     struct text cursor; /* The cursor of the last event shown. */
 
     /* With --confirm, the file follows the confirmations that the reader writes
-     * to our standard input: */
+     * to our standard input. Without it, the file follows what the reader takes from a pipe. */
     bool confirms;
+    bool follows_pipe;
+    uint64_t lined_up; /* The bytes of all lines that were printed, or are about to be. */
+    uint64_t printed;
+    size_t heard; /* The bytes of a confirmation whose line has not ended. */
     bool is_deaf; /* No more confirmations can come. */
     bool has_heard;
-    struct text unconfirmed;  /* Cursors of shown events, one a line. */
+    struct text unconfirmed;  /* For each shown event a line: lined_up after it, and its cursor. */
     size_t unconfirmed_start; /* The offset of the first unconfirmed one. */
     size_t unconfirmed_count; /* How many are unconfirmed. */
     struct text confirmed;    /* The cursor of the last confirmed event. */
 
     bool is_unsaved;
     uint64_t saved_ms;
+    bool has_place;    /* The reader has had a cursor, so the next event is owed to it. */
     bool has_shown;    /* Since the last connection ended. */
     bool is_overtaken; /* The node has taken a floor. The next connection says what is missing. */
     bool has_missed_change;

@@ -27,8 +27,12 @@ static bool read_of_view(struct load_json *json, struct json_values *row)
         load_input_name_key(json->input, row->key);
     if (fault)
         return load_input_refuse(json->input, "%s", fault);
-    if (!row->key && json->has_keys && strstr(json->object.text.data, "\"reset\""))
+    if (!row->key && !strstr(json->object.text.data, "\"reset\""))
+        json->lacks_current = false;
+    else if (!row->key && json->has_keys)
         json->restart = json->input->number;
+    else if (!row->key && json->objects == 1)
+        json->lacks_current = true;
     json->has_keys = json->has_keys || row->key;
     return row->key != NULL;
 }
@@ -57,6 +61,8 @@ static bool read_members(struct load_json *json, const struct json_members *obje
         json->keyless_line = json->input->number;
     switch (form) {
     case FORM_ROW:
+        json->is_event = json_members_get(object, "dot").kind == KIND_STRING &&
+                         json_members_get(object, "clock").kind == KIND_OBJECT;
         return load_rows_read(json, object, row);
     case FORM_VIEW_KEY:
     case FORM_VIEW_FRAME:
@@ -156,6 +162,10 @@ static void finish(struct load_json *json)
         json->input->number = json->keyless_line;
         load_form_refuse(json, "the object looks like the frame of a view or of an export of etcd, "
                                "which has no key");
+    } else if (json->lacks_current) {
+        load_input_refuse(json->input,
+                          "the view has no line current, so it is cut short; dump it again, or "
+                          "remove its first line to load the keys that it has");
     }
 }
 
@@ -213,6 +223,9 @@ const char *load_json_doubt(const struct load_json *json)
 
     if (json->input->source->encoding != ENCODING_UNSAID)
         return NULL;
+    if (json->wrapped > 0 && !json->has_unwrapped)
+        return "all values are objects with a type and a value, as in a dump of Redis; unwrap them "
+               "with jq 'map_values(.value)', or give --encoding text to load them as they stand";
     if (json->has_etcd_key && !json->has_etcd_value)
         return "no key has a value, " LOAD_KEYS_ONLY;
     if (!load_likeness_is_base64(&json->likeness[LOAD_VALUE]) || load_json_has_checksums(json))

@@ -15,6 +15,7 @@
 struct load_json {
     struct load_input *input;
     bool is_of_view;    /* The last row was. */
+    bool is_event;      /* The last row names an event, as the lines of a log do. */
     bool is_cut;        /* A view has begun and not ended, or etcd had more keys. */
     uint64_t restart;   /* The last line `reset` that follows keys; or 0. */
     uint64_t of_consul; /* Rows that were taken for Consul's by their looks. */
@@ -29,7 +30,10 @@ struct load_json {
     uint64_t objects;
     uint64_t rows;
     bool has_keys;
-    bool has_plain;                              /* A row was taken as text. */
+    bool lacks_current; /* The first object was a line reset, and no line current has come. */
+    uint64_t wrapped;   /* Settings that are objects with a type and a value; ... */
+    bool has_unwrapped; /* ... and whether there are others. */
+    bool has_plain;     /* A row was taken as text. */
     struct load_likeness likeness[LOAD_COLUMNS]; /* Of the keys and values that were not decoded. */
     bool has_etcd_key;
     bool has_etcd_value;

@@ -1,97 +1,83 @@
 #include "cmd/verbs/load/repeats.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
-#include "cmd/base/exit.h"
-
-enum { WARNINGS_MAX = 10 };
+#include "gossip/base/crypto.h"
 
 struct load_repeat {
-    char *key;
+    uint64_t key[2];
+    uint64_t value;
     uint64_t place;
-    uint64_t line;
-    uint64_t next_line; /* Where the key comes again. */
-    bool is_expected;
+    uint64_t line; /* 0: the slot is free. */
 };
 
-void load_repeats_note(struct load_repeats *repeats, const char *key, uint64_t place, uint64_t line,
-                       bool is_expected)
+/* The hashes only tell the user's own rows apart, so their keys are no secret. */
+static void hash_key(const char *key, uint64_t ret_hash[2])
 {
-    *ROOM_ADD(repeats->rows, repeats->count, repeats->capacity) = (struct load_repeat){
-        .key = room_string(key), .place = place, .line = line, .is_expected = is_expected};
+    ret_hash[0] = gossip_table_hash(key, strlen(key));
+    ret_hash[1] = gossip_short_hash((const uint8_t[GOSSIP_SHORT_KEY_SIZE]){1}, key, strlen(key));
 }
 
-static int by_place(const void *a, const void *b)
+/* The slot of key, or the free one where it belongs. */
+static struct load_repeat *find(const struct load_repeats *repeats, const uint64_t key[2])
 {
-    const struct load_repeat *x = a;
-    const struct load_repeat *y = b;
+    size_t at = (size_t)key[0];
 
-    return (x->place > y->place) - (x->place < y->place);
-}
+    for (;; at++) {
+        struct load_repeat *slot = &repeats->slots[at & (repeats->capacity - 1)];
 
-static int by_key(const void *a, const void *b)
-{
-    int order = strcmp(((const struct load_repeat *)a)->key, ((const struct load_repeat *)b)->key);
-
-    return order != 0 ? order : by_place(a, b);
-}
-
-static void warn(const struct load_repeats *repeats, const char *name)
-{
-    size_t warnings = 0;
-
-    for (size_t i = 0; i < repeats->count; i++) {
-        const struct load_repeat *row = &repeats->rows[i];
-        struct text key = {0};
-
-        if (row->is_expected || ++warnings > WARNINGS_MAX)
-            continue;
-        text_add_quoted(&key, row->key);
-        complain("load: %s, line %" PRIu64 ": the key %s comes again at line %" PRIu64
-                 "; only its last value counts",
-                 name, row->line, room_text(&key), row->next_line);
-        text_clear(&key);
+        if (slot->line == 0 || memcmp(slot->key, key, sizeof(slot->key)) == 0)
+            return slot;
     }
-    if (warnings > WARNINGS_MAX)
-        complain("load: in all, %zu rows are left out because their key comes again", warnings);
 }
 
-void load_repeats_find(struct load_repeats *repeats, const char *name)
+static void grow(struct load_repeats *repeats)
 {
-    struct load_repeat *rows = repeats->rows;
-    size_t found = 0;
+    struct load_repeats old = *repeats;
 
-    if (repeats->count == 0)
-        return;
-    qsort(rows, repeats->count, sizeof(*rows), by_key);
-    for (size_t i = 0; i < repeats->count; i++) {
-        if (i + 1 < repeats->count && strcmp(rows[i].key, rows[i + 1].key) == 0) {
-            rows[i].next_line = rows[i + 1].line;
-            rows[found++] = rows[i];
-        } else {
-            free(rows[i].key);
-        }
-    }
-    repeats->count = found;
-    qsort(rows, found, sizeof(*rows), by_place);
-    warn(repeats, name);
+    repeats->capacity = old.capacity > 0 ? 2 * old.capacity : 1024;
+    repeats->slots = room_new(repeats->capacity * sizeof(*repeats->slots));
+    for (size_t i = 0; i < old.capacity; i++)
+        if (old.slots[i].line != 0)
+            *find(repeats, old.slots[i].key) = old.slots[i];
+    free(old.slots);
 }
 
-bool load_repeats_has(struct load_repeats *repeats, const char *key, uint64_t place)
+uint64_t load_repeats_note(struct load_repeats *repeats, const struct json_values *row,
+                           uint64_t place, uint64_t line)
 {
-    if (repeats->passed == repeats->count || repeats->rows[repeats->passed].place != place)
+    struct load_repeat now = {.place = place, .line = line > 0 ? line : 1};
+    struct load_repeat *slot;
+    uint64_t other;
+
+    hash_key(row->key, now.key);
+    for (size_t i = 0; i < row->count; i++)
+        now.value +=
+            row->items[i].size > 0 ? gossip_table_hash(row->items[i].data, row->items[i].size) : 1;
+    if (repeats->count >= repeats->capacity / 4 * 3)
+        grow(repeats);
+    slot = find(repeats, now.key);
+    other = slot->value != now.value ? slot->line : 0;
+    repeats->count += slot->line == 0;
+    repeats->has_repeats = repeats->has_repeats || slot->line != 0;
+    *slot = now;
+    return other;
+}
+
+bool load_repeats_has(const struct load_repeats *repeats, const char *key, uint64_t place)
+{
+    uint64_t hashed[2];
+
+    if (!repeats->has_repeats)
         return false;
-    /* The file may have changed between the two readings. */
-    return strcmp(repeats->rows[repeats->passed++].key, key) == 0;
+    hash_key(key, hashed);
+    return find(repeats, hashed)->place > place;
 }
 
 void load_repeats_clear(struct load_repeats *repeats)
 {
-    for (size_t i = 0; i < repeats->count; i++)
-        free(repeats->rows[i].key);
-    free(repeats->rows);
-    *repeats = (struct load_repeats){0};
+    free(repeats->slots);
+    *repeats = (struct load_repeats){};
 }

@@ -1,31 +1,26 @@
 /*
- * Finds the rows of a file whose key comes again. A first reading notes all keys, and a second one
- * asks about each row.
+ * Finds the rows whose key comes again. It keeps 40 bytes of hashes and numbers for each key.
  */
 #ifndef CMD_LOAD_REPEATS_H
 #define CMD_LOAD_REPEATS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "cmd/answers/json.h"
 
 /* All zero: no row was noted. */
 struct load_repeats {
-    struct load_repeat *rows;
-    size_t count; /* After load_repeats_find(): of the rows whose key comes again. */
-    size_t capacity;
-    size_t passed; /* So many of those were asked about. */
+    struct load_repeat *slots;
+    size_t count;
+    size_t capacity; /* A power of two. */
+    bool has_repeats;
 };
 
-/* place counts the rows of the file, since one line of JSON can have many. */
-void load_repeats_note(struct load_repeats *repeats, const char *key, uint64_t place, uint64_t line,
-                       bool is_expected);
+/* place counts the rows of the file, since one line of JSON can have many. Returns the line of the
+ * key's last row if that had another value, and else 0. */
+uint64_t load_repeats_note(struct load_repeats *repeats, const struct json_values *row,
+                           uint64_t place, uint64_t line);
 
-/* Call this between the two readings. Warns of the repeats that are not expected. */
-void load_repeats_find(struct load_repeats *repeats, const char *name);
-
-/* Whether a later row has this key. Ask in the order of the file. */
-bool load_repeats_has(struct load_repeats *repeats, const char *key, uint64_t place);
+/* For a second reading: whether a later row has this key. */
+bool load_repeats_has(const struct load_repeats *repeats, const char *key, uint64_t place);
 
 void load_repeats_clear(struct load_repeats *repeats);
 

@@ -5,6 +5,18 @@
 #include "cmd/answers/json_members.h"
 #include "cmd/base/allocate.h"
 
+static bool is_wrapped(struct json_member member, const struct json_value *value)
+{
+    struct json_members members = {};
+    bool is = member.kind == KIND_OBJECT &&
+              json_read_members((const char *)value->data, value->size, &members) &&
+              json_members_get(&members, "type").kind == KIND_STRING &&
+              json_members_get(&members, "value").kind != KIND_ABSENT;
+
+    json_members_clear(&members);
+    return is;
+}
+
 static bool read_setting(struct load_json *json, struct json_member member, struct json_values *row)
 {
     const struct load_source *source = json->input->source;
@@ -17,6 +29,8 @@ static bool read_setting(struct load_json *json, struct json_member member, stru
     if (member.kind == KIND_NULL)
         return load_input_refuse(json->input,
                                  "the value is null; write \"\" for an empty one, or remove it");
+    json->has_unwrapped = json->has_unwrapped || !is_wrapped(member, row->items);
+    json->wrapped += !json->has_unwrapped;
     load_likeness_note(&json->likeness[LOAD_KEY], &key);
     load_likeness_note(&json->likeness[LOAD_VALUE], row->items);
     if (source->encoding >= ENCODING_BASE64 && member.kind == KIND_STRING)

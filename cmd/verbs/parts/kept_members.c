@@ -98,6 +98,8 @@ static bool next_record(const struct text *records, size_t *at, struct gossip_si
 {
     if (records->failed || *at == records->size)
         return false;
+    *ret_record =
+        (struct gossip_signed){.type = GOSSIP_SIGNED_CERTIFICATE}; /* Only its bytes count. */
     memcpy(&ret_record->size, records->data + *at, sizeof(ret_record->size));
     ret_record->bytes = (const uint8_t *)records->data + *at + sizeof(ret_record->size);
     *at += sizeof(ret_record->size) + ret_record->size;

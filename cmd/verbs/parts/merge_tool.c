@@ -189,9 +189,14 @@ static enum exit_code read_result(const struct merge *merge, struct text *ret_me
         return EXIT_NO;
     }
     if (is_saved)
-        return input_read("resolve", first, ret_merged);
-    if (ret_merged->size > 0)
-        return EXIT_OK;
+        code = input_read("resolve", first, ret_merged);
+    if (code != EXIT_OK || ret_merged->size > 0)
+        return code;
+    if (is_saved) {
+        complain("resolve: the first file has become empty; nothing was written; for an empty "
+                 "value, use `gossip put KEY ''`");
+        return EXIT_NO;
+    }
     complain("resolve: %s; nothing was written",
              merge->tool->is_editor
                  ? "the first file, which is to hold the merged value, was not saved"
