@@ -1,5 +1,5 @@
 /*
- * Four ways to merge concurrent values, over the public calls. Copy what you need.
+ * Three ways to merge concurrent values, over the public calls. Copy what you need.
  * merges.c shows what each loses, and docs/how-to/modelling.md says which to choose.
  *
  * Functions return an enum gossip_error if they fail. Those that write give a ticket, as
@@ -10,7 +10,6 @@
 
 #include "gossip/values.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +20,8 @@ static inline int open_key(struct gossip *node, const char *key, struct gossip_v
     return gossip_values_open(node, &query, ret_values);
 }
 
-/* Writes data in place of the values that were read, and of no others. NULL deletes them. */
+/* Writes data in place of the values that were read, and of no others. NULL deletes them. The new
+ * value has no ttl. */
 static inline int replace(struct gossip *node, const char *key, const struct gossip_values *read,
                           const void *data, size_t size, uint64_t *ret_ticket)
 {
@@ -146,97 +146,6 @@ static inline int set_has(struct gossip *node, const char *key)
     if (result >= 0)
         result = gossip_values_next(values, &value);
     gossip_values_close(values);
-    return result;
-}
-
-/* ---- Counter: each run of a program writes its own key, and readers add them up. ---- */
-
-/* What one run has counted, written as "3 -12". If a fork leaves a key with several values, the one
- * with the most changes counts. */
-struct share {
-    int64_t changes;
-    int64_t total;
-};
-
-/* It never reads its share back, because a restore can set the stored one back. */
-struct counter {
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
-    struct share share;
-};
-
-/* 14 digits, so that the sum of thousands of shares cannot overflow. */
-#define SHARE_MAX INT64_C(99999999999999)
-
-/* Raises share to a value. INVALID if the value is no share. */
-static inline int share_raise(struct share *share, const struct gossip_value *value)
-{
-    char text[40];
-    struct share read;
-    int end = 0;
-
-    snprintf(text, sizeof(text), "%.*s", (int)value->data_size, (const char *)value->data);
-    if (sscanf(text, "%15" SCNd64 " %15" SCNd64 "%n", &read.changes, &read.total, &end) != 2 ||
-        (size_t)end != value->data_size)
-        return GOSSIP_ERR_INVALID;
-    if (read.changes > share->changes)
-        *share = read;
-    return GOSSIP_OK;
-}
-
-/* Draws the name of this run. Call it at each start of the program, and in a child of fork(). */
-static inline int counter_start(struct counter *counter, const char *prefix,
-                                struct gossip_time *time)
-{
-    uint64_t run;
-    int result = time->ops->random(time, (uint8_t *)&run, sizeof(run));
-
-    if (result < 0)
-        return result;
-    counter->share = (struct share){0, 0};
-    result = snprintf(counter->key, sizeof(counter->key), "%s%016" PRIx64, prefix, run);
-    return result > GOSSIP_VALUE_KEY_MAX ? GOSSIP_ERR_INVALID : GOSSIP_OK;
-}
-
-/* Adds amount, which may be negative. If the result of the ticket is an error, the amount stays in
- * the share: add 0 to write it again. */
-static inline int counter_add(struct gossip *node, struct counter *counter, int32_t amount,
-                              uint64_t *ret_ticket)
-{
-    const struct share share = {counter->share.changes + 1, counter->share.total + amount};
-    char text[48];
-    struct gossip_publication put = {.size = sizeof(put), .key = counter->key, .data = text};
-    int error;
-
-    if (imaxabs(share.total) > SHARE_MAX)
-        return GOSSIP_ERR_LIMIT;
-    put.data_size =
-        (size_t)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64, share.changes, share.total);
-    error = gossip_publish_with(node, &put, ret_ticket);
-    if (error >= 0)
-        counter->share = share;
-    return error;
-}
-
-static inline int counter_sum(struct gossip *node, const char *prefix, int64_t *ret_sum)
-{
-    const struct gossip_query query = {
-        .size = sizeof(query), .key = prefix, .match = GOSSIP_MATCH_PREFIX};
-    struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values = NULL;
-    struct share share = {0, 0};
-    int64_t sum = 0;
-    int result = gossip_values_open(node, &query, &values);
-
-    while (result >= 0 && (result = gossip_values_next(values, &value)) == 1) {
-        result = share_raise(&share, &value);
-        if (value.index + 1 == value.count) { /* The last value of this key. */
-            sum += share.total;
-            share = (struct share){0, 0};
-        }
-    }
-    gossip_values_close(values);
-    if (result >= 0)
-        *ret_sum = sum;
     return result;
 }
 

@@ -4,6 +4,8 @@
 #include "merge.h"
 #include "scene.h"
 
+#include <inttypes.h>
+
 static uint64_t ticket; /* Not needed here: commit() waits for each result. */
 
 static void show_newest(struct gossip *a, struct gossip *b)
@@ -50,45 +52,42 @@ static void show_set(struct gossip *a, struct gossip *b)
     has_tag(b, "in");
 }
 
-static void count(struct gossip *node, struct counter *counter, int32_t amount)
+static void count(struct gossip *node, int64_t amount)
 {
-    commit(node, counter_add(node, counter, amount, &ticket));
+    commit(node, gossip_add(node, "stock", amount, &ticket));
 }
+
+static const struct gossip_query stock = {.size = sizeof(stock), .key = "stock"};
 
 static void has_stock(struct gossip *node, const char *expected)
 {
     char text[24];
     int64_t sum = 0;
 
-    check(counter_sum(node, "stock/", &sum), "counter");
+    check(gossip_sum(node, &stock, &sum, NULL), "counter");
     snprintf(text, sizeof(text), "%" PRId64, sum);
     report(node, "stock", text, expected);
 }
 
 static void show_counter(struct gossip *a, struct gossip *b)
 {
-    struct counter of_a, of_b;
-
-    check(counter_start(&of_a, "stock/", gossip_system_time()), "counter");
-    check(counter_start(&of_b, "stock/", gossip_system_time()), "counter");
     puts("\nA counter loses no concurrent change, but cannot keep a bound: 10 - 7 - 6.");
-    count(a, &of_a, 10);
+    count(a, 10);
     sync_all();
-    count(a, &of_a, -7);
-    count(b, &of_b, -6);
+    count(a, -7);
+    count(b, -6);
     sync_all();
     has_stock(a, "-3");
     has_stock(b, "-3");
 
     puts("\nA node that has lost its disk counts right before its old events are back: 4 more.");
     a = lose_disk(a);
-    check(counter_start(&of_a, "stock/", gossip_system_time()), "counter");
-    count(a, &of_a, 4);
+    count(a, 4);
     sync_all();
     has_stock(b, "1");
 
     put(b, "stock/note", "1 0 or so", NULL);
-    expect(counter_sum(b, "stock/", &(int64_t){0}) == GOSSIP_ERR_INVALID,
+    expect(gossip_sum(b, &stock, &(int64_t){0}, NULL) == GOSSIP_ERR_FOREIGN,
            "other values are an error");
 }
 

@@ -11,10 +11,15 @@ static int try_to_add(struct gossip *node, const char *key, const char *item, ui
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values = NULL;
     struct list list = {.size = 0};
+    uint64_t ttl_ms = 0;
     int result = open_key(node, key, &values);
 
-    while (result >= 0 && (result = gossip_values_next(values, &value)) == 1)
+    /* The new value lives as long as the one that would have lived longest. */
+    while (result >= 0 && (result = gossip_values_next(values, &value)) == 1) {
+        if (value.index == 0 || value.ttl_ms == 0 || (ttl_ms > 0 && value.ttl_ms > ttl_ms))
+            ttl_ms = value.ttl_ms;
         result = list_add_all(&list, &value);
+    }
     if (result >= 0)
         result = list_add(&list, item, strlen(item));
     if (result >= 0) {
@@ -24,6 +29,7 @@ static int try_to_add(struct gossip *node, const char *key, const char *item, ui
                                                .data = list.text,
                                                .data_size = list.size,
                                                .context = gossip_values_context(values),
+                                               .ttl_ms = ttl_ms,
                                                .condition = GOSSIP_IF_UNCHANGED};
 
         result = gossip_publish_with(node, &put, ret_ticket);

@@ -104,6 +104,10 @@ struct gossip_publication {
      * values, the publications of other clients pass it, unless they have its key. So do their
      * results. */
     uint64_t client;
+    /* Unless 0, it adds amount to the counter key, as gossip_add() does. It then has no data,
+     * seen, context, ttl or condition. */
+    uint64_t adds;
+    int64_t amount;
 };
 
 /*
@@ -226,6 +230,84 @@ int gossip_history_next(struct gossip_history *history, struct gossip_value *ret
 
 /* Closes it. NULL is allowed. */
 void gossip_history_close(struct gossip_history *history);
+
+/* ---- Listing keys. ---- */
+
+/* The kinds of conflict. Only the first two have several values. */
+enum gossip_conflict {
+    GOSSIP_CONFLICT_NONE = 0,
+    GOSSIP_CONFLICT_DIFFERENT = 1,
+    GOSSIP_CONFLICT_EQUAL = 2, /* That can still be a loss: two nodes add 1 to 5, and both put 6. */
+    GOSSIP_CONFLICT_DELETE = 4, /* One value, whose writer did not know of a delete. */
+    GOSSIP_CONFLICT_ANY = 7,
+};
+
+/* Which keys to list. Leave at zero what you do not need. Everything is copied. */
+struct gossip_listing_query {
+    size_t size; /* sizeof(struct gossip_listing_query) */
+    const char *prefix;
+    const char *after; /* The last key or folder of the page before. */
+    /* Keys that have this text after the prefix are left out. In their place comes one folder,
+     * which ends with the text. */
+    const char *delimiter;
+    const char *match; /* Only keys that fit this pattern of a shell; `*` also fits `/`. */
+    uint64_t
+        conflicts; /* Unless 0: only keys with these kinds, as a sum of enum gossip_conflict. */
+    uint64_t with_values; /* Unless 0, each key comes with its values. */
+    uint64_t partial;     /* As in struct gossip_query. */
+};
+
+/* A key that has a value, or a folder of such keys. It is lent until the next call. */
+struct gossip_listed {
+    size_t size; /* sizeof(struct gossip_listed) */
+    const char *key;
+    bool is_folder; /* Then the rest is zero. */
+    enum gossip_conflict conflict;
+    size_t count;                 /* Of its values. */
+    struct gossip_values *values; /* If they were asked for. They show only this key. */
+};
+
+/* The keys as of its opening, in ascending order. */
+struct gossip_listing;
+
+/* *ret_listing is the caller's to close, before gossip_destroy(). Errors as of
+ * gossip_values_open(). */
+int gossip_listing_open(struct gossip *gossip, const struct gossip_listing_query *query,
+                        struct gossip_listing **ret_listing);
+
+/* Shows the next key or folder. Returns 1, or 0 at the end. INDEXING: it has worked for some
+ * milliseconds and found none yet, so call gossip_run() and then this again. Other errors as of
+ * gossip_values_next(). */
+int gossip_listing_next(struct gossip_listing *listing, struct gossip_listed *ret_listed);
+
+/* Closes it. NULL is allowed. */
+void gossip_listing_close(struct gossip_listing *listing);
+
+/* ---- Counters. ---- */
+
+/* The longest key of a counter, in bytes. */
+enum { GOSSIP_COUNTER_KEY_MAX = GOSSIP_VALUE_KEY_MAX - 1 - 2 * GOSSIP_ID_SIZE };
+
+/*
+ * Adds to a counter, which is exact across partitions. The node puts its author's new total under
+ * key, a slash, and the author's id in hex; so key has at most GOSSIP_COUNTER_KEY_MAX bytes. For
+ * once or received_by, use gossip_publish_with(), whose errors this has too.
+ *
+ * The result can have three more errors, after which there is no event. LIMIT: the total would not
+ * fit into 64 bits. STALE: a fork has given the total several values. INVALID: somebody has put
+ * something there that is no whole number.
+ */
+int gossip_add(struct gossip *gossip, const char *key, int64_t amount, uint64_t *ret_ticket);
+
+/* The sum of the counter query->key, which is 0 before the first addition. Keys at deeper levels
+ * do not count. LIMIT (the sum does not fit into 64 bits), STALE (a total has several values),
+ * FOREIGN (a key at that level is no author's total), and the errors of gossip_values_open(). After
+ * STALE and FOREIGN, ret_key has the key at fault; it is NULL, or has room for GOSSIP_VALUE_KEY_MAX
+ * + 1 bytes. */
+int gossip_sum(struct gossip *gossip, const struct gossip_query *query, int64_t *ret_sum,
+               char *ret_key);
+
+/* ---- The key of an event. ---- */
 
 /* Writes the key of an event, with a final NUL. Returns 1, or 0 if the event has none. An event
  * with a key and without data is a delete. Events that were shown stay valid. NOT_FOUND, PRUNED,

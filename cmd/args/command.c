@@ -278,7 +278,8 @@ bool command_line_next(struct command_line *line)
         }
         if (has_options && strcmp(word, "--") == 0) {
             has_options = false;
-        } else if (!has_options || word[0] != '-' || word[1] == '\0') {
+        } else if (!has_options || word[0] != '-' || word[1] == '\0' ||
+                   (line->command->takes_negative && word[1] >= '0' && word[1] <= '9')) {
             /* Keys and values are the user's own business. */
             if (!line->command->takes_text &&
                 refuse_secret(line, nullptr, word, line->command->takes_invitation))
@@ -340,6 +341,10 @@ static void refuse_arguments(struct command_line *line, int maximum)
     if (line->count <= maximum)
         command_line_refuse(line, "an argument is missing: gossip %s %s", line->command->name,
                             usage);
+    else if (line->command->stray_option)
+        command_line_refuse(line, "it takes no argument; for keys that begin so, write --%s %s%s",
+                            line->command->stray_option, line->arguments[maximum],
+                            line->command->stray_advice ? line->command->stray_advice : "");
     else if (line->command->takes_invitation && strlen(line->arguments[maximum]) >= WRAPPED_LEAST)
         command_line_refuse(line,
                             "too many arguments (a wrapped invitation needs quotes): gossip %s %s",

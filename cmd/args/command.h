@@ -45,10 +45,14 @@ struct command {
     bool nowhere;                         /* It does not take --dir. */
     bool is_drastic;       /* It cannot be undone, so it does not use the default directory. */
     bool takes_text;       /* An argument may begin with a dash. */
+    bool takes_negative;   /* A dash and a digit begin an argument. */
     bool takes_invitation; /* As its argument. */
-    bool takes_program;    /* After an argument, `--` begins a program's words. */
-    bool is_long;          /* It shows its progress on a terminal. */
-    const char *json;      /* What --json prints, in one line; NULL: it does not take --json. */
+    /* The option that a stray argument was likely meant for, and more advice; or NULL. */
+    const char *stray_option;
+    const char *stray_advice;
+    bool takes_program; /* After an argument, `--` begins a program's words. */
+    bool is_long;       /* It shows its progress on a terminal. */
+    const char *json;   /* What --json prints, in one line; NULL: it does not take --json. */
     const struct json_field *fields; /* Help lists their names after json; NULL: none. */
     const char *notes;               /* More text after the options, in paragraphs; NULL: none. */
     const char *examples;            /* Example command lines. */

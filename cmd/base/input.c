@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/base/text_file.h"
@@ -71,12 +72,14 @@ enum exit_code input_read(const char *verb, const char *path, struct text *ret_d
 enum exit_code input_read_data(const char *verb, const char *path, struct text *ret_data)
 {
     enum exit_code code = input_read(verb, path, ret_data);
+    struct stat status;
 
-    if (code != EXIT_OK || ret_data->size > 0 || strcmp(path, "-") != 0)
+    if (code != EXIT_OK || ret_data->size > 0 ||
+        (strcmp(path, "-") != 0 && (stat(path, &status) < 0 || !S_ISFIFO(status.st_mode))))
         return code;
-    complain("%s: standard input is empty, so nothing was written; check the program before the "
+    complain("%s: %s is empty, so nothing was written; check the program before the "
              "pipe, or write '' for no bytes",
-             verb);
+             verb, input_name(path));
     return EXIT_NO;
 }
 

@@ -30,8 +30,8 @@ enum exit_code input_copy_if(const char *path, const char *start, struct output 
 /* Adds a payload to ret_data, byte for byte. Fails if it is larger than any node accepts. */
 enum exit_code input_read(const char *verb, const char *path, struct text *ret_data);
 
-/* The same for a value or a payload. Empty standard input is refused, because that is what a
- * program leaves that has failed before the pipe. */
+/* The same for a value or a payload. Empty standard input, or an empty pipe, is refused, because
+ * that is what a program leaves that has failed before the pipe. */
 enum exit_code input_read_data(const char *verb, const char *path, struct text *ret_data);
 
 /* Adds the value of an option that takes a token: the token itself, or @FILE. Does nothing if

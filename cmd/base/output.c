@@ -4,6 +4,9 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
+#include <stdint.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/base/ticker.h"
@@ -88,4 +91,36 @@ enum exit_code output_finish(struct output *output, enum exit_code code)
         complain_of_system("cannot remove the unfinished", output->path, "remove it");
     *output = (struct output){0};
     return code;
+}
+
+bool output_is_pipe(void)
+{
+    struct stat status;
+
+    return fstat(STDOUT_FILENO, &status) == 0 &&
+           (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode));
+}
+
+/* If the reader of a socket goes, the bytes that it has left vanish, and the socket has an error.
+ */
+size_t output_unread(void)
+{
+    struct pollfd socket = {.fd = STDOUT_FILENO};
+    struct stat status;
+    int count;
+
+    if (fstat(STDOUT_FILENO, &status) < 0 ||
+        ioctl(STDOUT_FILENO, S_ISSOCK(status.st_mode) ? TIOCOUTQ : FIONREAD, &count) < 0)
+        return SIZE_MAX;
+    return S_ISSOCK(status.st_mode) && poll(&socket, 1, 0) != 0 && (socket.revents & POLLERR)
+               ? SIZE_MAX
+               : (size_t)count;
+}
+
+bool output_await_reader(void)
+{
+    for (int ms = 0; output_is_pipe() && output_unread() > 0; ms += ms < 200)
+        if (poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, ms) > 0)
+            return output_unread() == 0;
+    return true;
 }

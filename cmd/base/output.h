@@ -17,6 +17,15 @@ struct output {
     int file;
 };
 
+/* Whether standard output is a pipe or a socket, in which bytes can wait for their reader. */
+bool output_is_pipe(void);
+
+/* How many of them do, or somewhat more; SIZE_MAX if that cannot be told. */
+size_t output_unread(void);
+
+/* Waits until there are none. Returns false if the reader has gone without them. */
+bool output_await_reader(void);
+
 /* Creates the file path with mode 0600. EXIT_NO if it exists. "-" is standard output. */
 enum exit_code output_create(const char *path, struct output *ret_output);
 

@@ -174,19 +174,22 @@ static enum exit_code copy_into(const struct directory *directory, const char *f
 static enum exit_code copy_store(const struct directory *directory, const char *file,
                                  const char *backup)
 {
-    char *real = strcmp(backup, "-") != 0 ? realpath(backup, nullptr) : nullptr;
-    char *log = room_print("%s-wal", real ? real : backup);
+    char *real = realpath(strcmp(backup, "-") != 0 ? backup : "/dev/stdin", nullptr);
+    char *log = room_print("%s-wal", real ? real : "");
     char *own_log = room_print("%s-wal", file);
     enum exit_code code = EXIT_CONFIGURATION;
     struct stat status;
-    bool has_log = stat(log, &status) == 0 && status.st_size > 0;
+    bool has_log = real && stat(log, &status) == 0 && status.st_size > 0;
 
     if (real && stat(real, &status) == 0 && S_ISREG(status.st_mode) && is_in_use(real))
         complain("%s is the store of a running node; make a copy with `gossip backup`", backup);
     else
         code = copy_into(directory, file, backup, "SQLite format 3");
-    if (code == EXIT_OK && has_log)
+    if (code == EXIT_OK && has_log) {
+        complain("the last writes are read from %s; if that belongs to another store, move it away",
+                 log);
         code = copy_into(directory, own_log, log, "");
+    }
     free(own_log);
     free(log);
     free(real);

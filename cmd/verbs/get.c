@@ -90,35 +90,18 @@ struct get_options {
     const char *event;
 };
 
-struct printing {
-    struct output output;
-    enum exit_code code;
-    bool has_printed;
-};
-
-static bool print_block(void *taker, const char *data, size_t size)
-{
-    struct printing *printing = taker;
-
-    printing->has_printed = printing->has_printed || size > 0;
-    printing->code = output_write(&printing->output, data, size);
-    return printing->code == EXIT_OK && !printing->output.closed;
-}
-
 static enum exit_code show_history(const struct command_line *line, struct ask question)
 {
-    struct printing printing = {0};
     enum exit_code code;
+    bool has_printed;
 
     question.method = "GET";
     question.path = "/v1/history";
     question.plain = !line->json;
-    question.take = print_block;
-    question.taker = &printing;
     ask_add(&question, "key", line->arguments[0]);
-    code = ask(&question, line->directory);
-    if (code != EXIT_OK || printing.has_printed)
-        return code != EXIT_OK ? code : printing.code;
+    code = keyed_ask_and_print(question, line->directory, &has_printed);
+    if (code != EXIT_OK || has_printed)
+        return code;
     complain("no write of this key is stored here; `gossip keys` lists the keys that have a value");
     return EXIT_NO;
 }

@@ -169,6 +169,8 @@ static const struct command_option log_options[] = {
 
 const struct command command_log = {
     .name = "log",
+    .stray_option = "key",
+    .stray_advice = "; `gossip get --history KEY` lists the versions of one key",
     .group = GROUP_EVENTS,
     .summary = "show all events, each after its causes",
     .usage =

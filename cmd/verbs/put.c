@@ -27,13 +27,6 @@ struct writing {
     uint64_t ttl_ms; /* 0: none. */
 };
 
-static void read_once(struct command_line *line, void *field)
-{
-    if (!*line->value || strlen(line->value) > GOSSIP_ONCE_MAX)
-        command_line_refuse(line, "--once takes an ID of 1 to %d bytes", GOSSIP_ONCE_MAX);
-    option_read_text(line, field);
-}
-
 static bool is_plain_delete(const struct writing *writing)
 {
     return strcmp(writing->question.method, "DELETE") == 0 && !writing->context && !writing->seen;
@@ -172,6 +165,7 @@ static enum exit_code delete_key(struct writing *writing, const char *key)
         complain_into(ignored, sizeof(ignored));
         code = write_key(writing, key);
         complain_into(nullptr, 0);
+        writing->question.status = nullptr;
     }
     if (status == 200)
         return code;
@@ -221,7 +215,7 @@ static enum exit_code run_delete(struct command_line *line)
     {.name = "failover", OPTION_FLAG(struct writing, fails_over), \
      .text = "write even if the context or cursor names events that are not here; such values " \
              "conflict with this one when they arrive"}, \
-    {.name = "once", OPTION_BY(read_once, struct writing, once), .value = "ID", \
+    {.name = "once", OPTION_BY(keyed_read_once, struct writing, once), .value = "ID", \
      .text = "write only if no event of this node has this ID yet: so you can repeat the call"}, \
     ASK_RECEIVED_BY_OPTION(struct writing), \
     {.name = "timeout", .value = "TIME", ASK_TIMEOUT(struct writing), \

@@ -26,7 +26,8 @@ struct planned {
     struct json_values old; /* With the key and its context. */
     /* The key had no value. Pruning its deletes changes its context, although nobody writes. */
     bool may_be_absent;
-    bool is_done; /* It is written, or printed. */
+    bool is_done;   /* It is written, or printed. */
+    size_t written; /* Of its values. */
 };
 
 struct undoing {
@@ -84,8 +85,7 @@ static void add_step(struct text *text, const struct json_step *step)
 /* An action of a later version counts as a refusal. */
 static void note_step(struct undoing *undoing, struct json_step *step, const char *line)
 {
-    bool is_write =
-        step->old.count <= 1 && strcmp(step->action, step->old.count == 1 ? "put" : "delete") == 0;
+    bool is_write = strcmp(step->action, step->old.count > 0 ? "put" : "delete") == 0;
     bool is_skipped = strcmp(step->action, "skip") == 0;
     bool is_refused = !is_write && !is_skipped;
 
@@ -138,8 +138,10 @@ static void give_up(struct undoing *undoing, struct planned *planned, const char
     } else {
         preview_begin_line(lines, reason, old->key);
         text_print(lines, "%s%s", why, old->count > 0 ? "; before " : "");
-        if (old->count > 0)
-            text_add_escaped(lines, old->items[0].data, old->items[0].size, TEXT_ESCAPE_TERMINAL);
+        for (size_t i = 0; i < old->count; i++) {
+            text_add(lines, i > 0 ? " | " : "");
+            text_add_escaped(lines, old->items[i].data, old->items[i].size, TEXT_ESCAPE_TERMINAL);
+        }
         text_add(lines, "\n");
     }
     if (lines->size >= PRINTED_AT_ONCE)
@@ -232,9 +234,10 @@ static enum exit_code take_result(void *taker, const struct batcher_result *resu
 
     pthread_mutex_lock(&undoing->mutex);
     if (result->dot) {
-        planned->is_done = true;
         undo_hint_note(&undoing->hint, result->key, result->dot);
-        ticker_count("keys", ++undoing->written, undoing->planned);
+        planned->is_done = ++planned->written >= planned->old.count;
+        undoing->written += planned->is_done;
+        ticker_count("keys", undoing->written, undoing->planned);
     } else if (!planned->may_be_absent) {
         give_up(undoing, planned, "stale", STALE);
     }
@@ -260,7 +263,8 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
         row.context = condition == GOSSIP_IF_UNCHANGED ? old->context : NULL;
         row.condition = condition;
         if (!is_done)
-            code = batcher_add(batcher, &row, i);
+            code = old->count > 1 ? batcher_add_conflict(batcher, old, old->context, i)
+                                  : batcher_add(batcher, &row, i);
     }
     return code == EXIT_OK ? batcher_flush(batcher) : code;
 }
@@ -426,6 +430,8 @@ const struct command command_undo = {
         "value is in doubt is refused; with --yes, undo names it, writes the others, and exits "
         "with\n"
         "5.\n"
+        "\n"
+        "If the key had several values, as before a resolve, it gets them all again.\n"
         "\n"
         "A range includes the writes of all clients of its node. Undo is not atomic, but you can\n"
         "repeat it while the events are not pruned.\n",

@@ -27,7 +27,7 @@ struct viewing {
 };
 
 /* A cursor fits the reader's copy only at its own line. So the file goes before any change is
- * printed, and comes back if the last line is a cursor. */
+ * printed, and comes back if the last line is a cursor, and the reader has taken it. */
 static bool print_lines(void *taker, char *lines, char *end)
 {
     struct viewing *viewing = taker;
@@ -44,6 +44,8 @@ static bool print_lines(void *taker, char *lines, char *end)
     if (viewing->code == EXIT_OK)
         viewing->code = output_write(&viewing->output, lines, (size_t)(end - lines));
     text_clear(&viewing->cursor);
+    if (viewing->code == EXIT_OK && viewing->file && cursor && !output_await_reader())
+        viewing->output.closed = true;
     if (viewing->code == EXIT_OK && cursor && !viewing->output.closed) {
         cursor[strcspn(cursor, VIEW_CURSOR_END)] = '\0';
         text_add(&viewing->cursor, cursor); /* Without memory, the next request shows all keys. */

@@ -107,6 +107,8 @@ static const struct command_option watch_options[] = {
 
 const struct command command_watch = {
     .name = "watch",
+    .stray_option = "key",
+    .stray_advice = "; `gossip view --follow PREFIX` follows their values",
     .group = GROUP_EVENTS,
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"

@@ -50,7 +50,13 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	The plan of *gossip undo* for *range*, and for the keys that begin with *key*. It changes nothing.
 
 *GET /v1/keys*
-	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.
+	The keys that begin with *prefix* and have a value, streamed. *after*, *limit*, *delimiter*, *match*, *conflicts*, *kind*, *values* and *count* work as the options of *gossip keys*.
+
+*POST /v1/add*
+	Adds *amount* to the counter *key*. *once* and *received_by* work as for a put.
+
+*GET /v1/sum*
+	The sum of the counter *key*.
 
 *GET /v1/view*
 	The values under *prefix*, and then each change, as *gossip view --follow* shows them; also as server-sent events. *after*: a cursor; *dump=1*: end when the copy is current. *complete*, *clock* and *no\_renewals* work as the options of *gossip view*.

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "gossip/values/counter.h"
+
 /* The hash by which stores find an event. It stays in this store: it is never sent or signed. */
 static void hash_key(const struct gossip_node *node, const uint8_t *once, size_t once_size,
                      uint8_t ret_hash[GOSSIP_ONCE_HASH_SIZE])
@@ -30,9 +32,12 @@ static bool is_same(const struct frame *frame, const struct gossip_input *reques
 {
     const struct publish_terms *terms = request->terms;
     bool deletes = terms != NULL && terms->deletes;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
     const uint8_t *payload;
     size_t size;
 
+    if (terms != NULL && terms->adds) /* The event has only the total, and not the amount. */
+        return frame_copy_key(frame, key) && counter_has_key(terms->key, key);
     if (!frame_has_key(frame, terms == NULL ? "" : terms->key))
         return false;
     if (terms != NULL && terms->never_holds)

@@ -33,6 +33,7 @@ struct gossip {
     struct gossip_side side; /* As it was last written. */
     bool has_side;
     struct own_twin twin;
+    struct census *census;             /* NULL until somebody counts keys. */
     struct held_when_asked *last_held; /* waiting_puts.c. The next put may share it. */
     uint64_t noted_ticket;             /* All puts up to this one that still wait have theirs. */
     uint64_t saved_have;               /* The last own event of its epoch that is in the store. */

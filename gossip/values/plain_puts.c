@@ -27,6 +27,7 @@ struct plain_puts {
     struct marks *authors;
     size_t count;
     size_t bytes;
+    uint64_t misses;
 };
 
 struct look {
@@ -139,7 +140,9 @@ int plain_puts_has(struct gossip_node *node, struct plain_puts **puts, struct go
         return 0;
     if (mark_of(*puts, dot) == MARK_UNKNOWN)
         result = events_read(&node->contexts, dot.author, dot.seq, dot.seq, note, &look);
-    if (result >= 0 && look.delivery != 0 && look.bytes <= SMALL_SIZE) {
+    /* The neighbours pay only once listings have come through a good part of the store. */
+    if (result >= 0 && look.delivery != 0 && look.bytes <= SMALL_SIZE &&
+        ++(*puts)->misses > (node->delivery - node->floor.marks.passed) / NEIGHBOURS / 2) {
         uint64_t before = (look.delivery - 1) / NEIGHBOURS * NEIGHBOURS;
 
         look.until = before + NEIGHBOURS;

@@ -10,7 +10,7 @@ those that are worth another try also of Temporary. The logger is called gossip_
 """
 
 from ._clock import Clock
-from ._data import Batch, Event, Value, Version
+from ._data import Batch, Event, Key, Value, Version
 from ._errors import (Away, Busy, Child, Cloned, Closed, Conflict, Damaged, Error, Evicted, Exists, Foreign,
                       Forged, Full, Indexing, InUse, Invalid, Io, Left, Limit, Locked, NoMemory,
                       NotFound, NotYet, Observer, Old, Permission, Pruned, Renewed, SetBack, Stale,
@@ -20,7 +20,7 @@ from ._plain import Node, Steps, View, connect
 
 __version__ = "0.14.0"
 __all__ = [
-    "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "Version", "View", "connect",
+    "Batch", "Clock", "Event", "Key", "Node", "Options", "Steps", "Value", "Version", "View", "connect",
     "Away", "Busy", "Child", "Cloned", "Closed", "Conflict", "Damaged", "Error", "Evicted", "Exists", "Foreign",
     "Forged", "Full", "Indexing", "InUse", "Invalid", "Io", "Left", "Limit", "Locked", "NoMemory",
     "NotFound", "NotYet", "Observer", "Old", "Permission", "Pruned", "Renewed", "SetBack", "Stale",

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, Protocol
 from urllib.parse import quote
 
 from . import _system
-from ._data import Batch, Value, Version
+from ._data import Batch, ConflictKind, Key, Value, Version
 from ._errors import Error, Invalid, NotYet, TimedOut, Unconfirmed, of_answer
 from ._handover import Copy, Feed, Receiver, Reply
 
@@ -31,11 +31,13 @@ class Write(NamedTuple):
     complete: bool = False  # The condition is never judged while the node lacks its values.
     never_holds: bool = False  # The condition is GOSSIP_NEVER.
     wait_ms: int = 0  # How long the condition waits for those values without a timeout_ms; 0: no limit.
+    amount: int | None = None  # It adds this to the counter key, and has no data.
 
     @property
     def acts_on_values(self) -> bool:
         """Whether it waits at a node that lacks its values."""
-        return self.is_conditional or (self.key is not None and self.data is None and self.context is None)
+        return self.is_conditional or (self.key is not None and self.data is None and self.context is None
+                                       and self.amount is None)
 
     @property
     def limit_ms(self) -> int:
@@ -51,7 +53,8 @@ class Write(NamedTuple):
     def __str__(self) -> str:
         if self.key is None:
             return "publish"
-        verb = "update" if self.never_holds else "delete" if self.data is None else "put"
+        verb = ("add to" if self.amount is not None else "update" if self.never_holds else
+                "delete" if self.data is None else "put")
         return f"{verb} {self.key.decode()!r:.80}"
 
 
@@ -78,6 +81,18 @@ class Reading(NamedTuple):
     value: Value | None
     ttls_ms: list[int]  # Of each value; 0: it has none.
     is_complete: bool = True  # False: the node says that it lacks its values.
+
+
+class Listing(NamedTuple):
+    """What keys() asks for."""
+
+    prefix: bytes
+    after: bytes | None
+    delimiter: bytes | None
+    match: bytes | None
+    conflicts: bool | ConflictKind
+    values: bool
+    limit: int | None
 
 
 class Request(NamedTuple):
@@ -165,6 +180,12 @@ class Driver(ABC):
         """The answer also says whether the node has its values."""
 
     @abstractmethod
+    def keys(self, reply: Reply[tuple[list[Key], bool]], listing: Listing, need: Need) -> None: ...
+
+    @abstractmethod
+    def sum(self, reply: Reply[tuple[int, bool]], key: bytes, need: Need) -> None: ...
+
+    @abstractmethod
     def token(self, reply: Reply[str], need: Need = Need.PARTIAL) -> None: ...
 
     @abstractmethod
@@ -174,7 +195,8 @@ class Driver(ABC):
     def ask(self, reply: Reply[Any], request: Request) -> None: ...
 
     @abstractmethod
-    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool, follows: bool) -> None: ...
+    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool, follows: bool,
+             prefix: bytes | None) -> None: ...
 
     @abstractmethod
     def keep(self, copy: Copy) -> None:

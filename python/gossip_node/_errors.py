@@ -249,6 +249,18 @@ def of_code(code: int, doing: str) -> Error:
     return advise(kind, doing)
 
 
+def of_counter(code: int, doing: str, key: str = "") -> Error:
+    """For add() and sum(). key is the one at fault, if that is known."""
+    total = repr(key) if key else "this node's total"
+    if code == Limit.code:
+        return Limit(f"cannot {doing}: the result does not fit into 64 bits; go on with a new counter")
+    if code == Stale.code:
+        return Conflict(f"cannot {doing}: {total} has several values; put the right one in their place")
+    if code in (Invalid.code, Foreign.code):
+        return Invalid(f"cannot {doing}: {total} is no whole number that add() has written; undo or delete it")
+    return of_code(code, doing)
+
+
 def of_stranger(doing: str, status: int) -> Error:
     """The error for an answer without Gossip-Exit, which is not the word of the node's API."""
     if status in (502, 503, 504):

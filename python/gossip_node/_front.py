@@ -9,8 +9,8 @@ from datetime import timedelta
 from typing import Generic, TypeVar
 from urllib.parse import urlencode
 
-from ._data import Batch, Value
-from ._driver import AT_ONCE, Need, Port, Write
+from ._data import Batch, ConflictKind, Value
+from ._driver import AT_ONCE, Listing, Need, Port, Write
 from ._errors import Away, Closed, Invalid, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
@@ -24,6 +24,7 @@ Seconds = float | timedelta | None
 
 # A node gets so long to answer, even if the caller wants no wait; and so much longer than a write's
 # timeout, to say that the write is unconfirmed.
+COUNTER_KEY_MAX = 223
 ANSWER_S = 1.0
 # A write with a timeout gives up on a node that shows no sign of life for so long.
 SILENCE_S = 10.0
@@ -43,6 +44,25 @@ def write_of(key: bytes | None, data: bytes | None, once: str | None, received_b
     return Write(key, data, None if once is None else encode(once, "once") or _refuse("once"),
                  None if context is None else encode(context, "context"), _ms_of(ttl, "ttl"),
                  operator.index(received_by), _ms_of(timeout, "timeout"))
+
+
+def addition_of(key: str, amount: int, once: str | None, received_by: int, timeout: Seconds) -> Write:
+    if not isinstance(amount, int) or not -2**63 <= amount < 2**63:
+        raise Invalid(f"{amount!r:.80} is no whole number of 64 bits; count money in cents")
+    if not 0 < len(encode(key.removesuffix("/") or key, "key")) <= COUNTER_KEY_MAX:
+        raise Invalid(f"the key of a counter has 1 to {COUNTER_KEY_MAX} bytes")
+    return write_of(encode(key, "key"), None, once, received_by, timeout)._replace(amount=int(amount))
+
+
+def listing_of(prefix: str, after: str | None, delimiter: str | None, match: str | None,
+               conflicts: bool | ConflictKind, values: bool, limit: int | None) -> Listing:
+    if conflicts not in (True, False, "different", "equal", "delete"):
+        raise Invalid('conflicts is True, or one of "different", "equal" and "delete"')
+    if limit is not None and operator.index(limit) < 1:
+        raise Invalid("limit is a number from 1 on, or None")
+    texts = {"after": after, "delimiter": delimiter, "match": match}
+    first, second, third = (None if text is None else encode(text, name) for name, text in texts.items())
+    return Listing(encode(prefix, "prefix"), first, second, third, conflicts, values, limit)
 
 
 def _in_parts(items: Iterable[T], size_of: Callable[[T], int]) -> Iterator[list[T]]:
@@ -132,12 +152,14 @@ def with_wait(write: Write, seconds: float) -> Write:
     return write._replace(wait_ms=max(math.ceil(seconds * 1000), 1)) if seconds <= WAIT_MAX_S else write
 
 
-def read_events(port: Port, after: str | None, accept_loss: bool, follows: bool, partial: bool = False) -> Feed[Batch]:
+def read_events(port: Port, after: str | None, accept_loss: bool, follows: bool, prefix: str | None,
+                partial: bool = False) -> Feed[Batch]:
     feed: Feed[Batch] = Feed()
     cursor = None if after is None else encode(after, "after") or _refuse("after")
     cursor = AT_ONCE if cursor == b"now" and partial else cursor
     with port.waited():
-        port.submit(port.driver.read, feed, cursor, accept_loss, follows)
+        port.submit(port.driver.read, feed, cursor, accept_loss, follows,
+                    None if prefix is None else encode(prefix, "prefix"))
     return feed
 
 

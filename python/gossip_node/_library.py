@@ -15,6 +15,8 @@ GOSSIP_CHANGE_RESET = 0
 GOSSIP_CHANGE_KEY = 1
 GOSSIP_CHANGE_CURRENT = 2
 GOSSIP_IF_UNCHANGED, GOSSIP_IF_ABSENT, GOSSIP_NEVER = 1, 2, 3
+GOSSIP_CONFLICT_DIFFERENT, GOSSIP_CONFLICT_EQUAL, GOSSIP_CONFLICT_DELETE, GOSSIP_CONFLICT_ANY = 1, 2, 4, 7
+GOSSIP_VALUE_KEY_MAX = 256
 GOSSIP_VCLOCK_NAME_MAX = 96
 GOSSIP_COUNTER_MAX = 2**62
 
@@ -40,7 +42,8 @@ class gossip_publication(Structure):
                 ("once", c_char_p), ("once_size", c_size_t), ("seen", c_char_p), ("key", c_char_p),
                 ("deletes", c_bool), ("context", c_char_p), ("ttl_ms", c_uint64),
                 ("fails_over", c_bool), ("received_by", c_uint64), ("timeout_ms", c_uint64),
-                ("condition", c_uint64), ("complete", c_uint64), ("client", c_uint64)]
+                ("condition", c_uint64), ("complete", c_uint64), ("client", c_uint64),
+                ("adds", c_uint64), ("amount", ctypes.c_int64)]
 
 
 class gossip_health(Structure):
@@ -68,6 +71,16 @@ class gossip_value(Structure):
     _fields_ = [("size", c_size_t), ("key", c_char_p), ("dot", gossip_dot), ("hlc", c_uint64),
                 ("time_ms", c_uint64), ("data", c_void_p), ("data_size", c_size_t),
                 ("index", c_size_t), ("count", c_size_t), ("ttl_ms", c_uint64)]
+
+
+class gossip_listing_query(Structure):
+    _fields_ = [("size", c_size_t), ("prefix", c_char_p), ("after", c_char_p), ("delimiter", c_char_p),
+                ("match", c_char_p), ("conflicts", c_uint64), ("with_values", c_uint64), ("partial", c_uint64)]
+
+
+class gossip_listed(Structure):
+    _fields_ = [("size", c_size_t), ("key", c_char_p), ("is_folder", c_bool), ("conflict", c_int),
+                ("count", c_size_t), ("values", c_void_p)]
 
 
 class gossip_change(Structure):
@@ -122,6 +135,10 @@ CORE: Functions = {
     "history_next": (SLOW, c_int, c_void_p, POINTER(gossip_value), POINTER(c_bool)),
     "history_open_with": (SLOW, c_int, c_void_p, POINTER(gossip_query), _RET),
     "last_delivery": (QUICK, c_uint64, c_void_p),
+    "listing_close": (QUICK, None, c_void_p),
+    "listing_next": (SLOW, c_int, c_void_p, POINTER(gossip_listed)),
+    "listing_open": (SLOW, c_int, c_void_p, POINTER(gossip_listing_query), _RET),
+    "sum": (SLOW, c_int, c_void_p, POINTER(gossip_query), POINTER(ctypes.c_int64), c_char_p),
     "peer_count": (QUICK, c_size_t, c_void_p),
     "publish_with": (QUICK, c_int, c_void_p, POINTER(gossip_publication), POINTER(c_uint64)),
     "reader_accept_loss": (SLOW, c_int, c_void_p),

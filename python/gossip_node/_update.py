@@ -1,11 +1,7 @@
 """Reading, changing and writing a value without a loss. Both kinds of Node use this."""
 
-import logging
-import sys
 from collections.abc import Callable
 
-from . import _system
-from ._data import partly_read
 from ._driver import Reading, Write
 from ._errors import Conflict, Error, Exists, Invalid, Stale, TimedOut, advise
 from ._front import ANSWER_S, Data, Seconds, bytes_of, with_wait, write_of
@@ -15,9 +11,6 @@ Change = Callable[[bytes | None], Data | None]
 Merge = Callable[[list[bytes]], Data]
 
 NOT_GIVEN = "(not given)"  # The default of if_match. None may come of `value and value.context`.
-WARNINGS_MAX = 1000
-
-_warned_lines: set[str] = set()
 
 
 def has_condition(if_match: str | None, if_absent: bool = False) -> bool:
@@ -37,24 +30,6 @@ def with_condition(write: Write, if_match: str | None, if_absent: bool, complete
         raise Invalid("give only one of context, if_match and if_absent")
     return write._replace(is_conditional=True, complete=complete,
                           context=None if if_match is None else encode(if_match, "if_match"))
-
-
-def warn_of_loss(key: str, context: str | None) -> None:
-    """For put(). Warns once for each line that calls it after reading only a part of a conflict."""
-    if context not in partly_read:
-        return
-    caller = sys._getframe(1).f_back or sys._getframe(1)
-    line = f"{caller.f_code.co_filename}:{caller.f_lineno}"
-    if caller.f_globals.get("__package__") in ("asyncio", "concurrent.futures", __package__):
-        line = f"a task for {key!r}"  # Its calling line is not known, so the key tells such puts apart.
-    if line not in _warned_lines and len(_warned_lines) < WARNINGS_MAX:
-        _warned_lines.add(line)
-        log: Callable[[int, str], None] = _system.log
-        if _system.may_wait():
-            log = _system.logger.log
-        log(logging.WARNING, f"{line}: this put drops values of {key!r}: the key had several, "
-                             "and .data is only the newest. Use update() with merge, or .all[0] if you "
-                             "mean to drop the others")
 
 
 class Update:

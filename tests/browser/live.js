@@ -248,6 +248,60 @@ test('memory is bounded', async ({open}) => {
   }
 });
 
+test('a walk through the values', async ({open}) => {
+  const node = await start('shop'), markup = '<img src=x onerror=alert(1)>\nline 2';
+  const rows = Array.from({length: 5000}, (_, number) => `price/${String(number).padStart(4, '0')},${number}\n`);
+  fs.writeFileSync(path.join(scratch, 'prices.csv'), `key,value\n${rows.join('')}`);
+  fs.writeFileSync(path.join(scratch, 'bytes'), Buffer.from([0x41, 0xff, 0x00]));
+  command('load', 'shop', 'prices.csv');
+  for (const words of [['config/db/pool', '10'], ['config/<b>[a]*&#', markup], ['config/logo', '--file', 'bytes']]) command('put', 'shop', ...words);
+  const {context} = JSON.parse(command('get', 'shop', 'config/db/pool', '--json'));
+  for (const value of ['20', '50']) command('put', 'shop', 'config/db/pool', value, '--context', context);
+  const page = await open(node.url), names = () => page.locator('#keys a').allTextContents();
+  const follow = async (name, said) => {
+    await page.locator('#keys a', {hasText: name}).click();
+    await shows(page, '#browser', said);
+  };
+  await shows(page, '#rates div:has-text("in conflict")', '1');
+  await page.click('#to-values');
+  await shows(page, '#listed', '2 names');
+  assert.deepEqual(await names(), ['config/', 'price/']);
+  await follow('config/', '3 names');
+  await follow('<b>[a]*&#', 'line 2');
+  assert.deepEqual([await page.textContent('#key figure pre'), await page.locator('#browser img, #browser b').count()], [markup, 0]);
+  await follow('logo', 'A\\xff\\x00');
+  await follow('db/', 'different values');
+  await follow('pool', '2 values, whose writers');
+  assert.deepEqual(await page.locator('#key figure pre').allTextContents(), ['50', '20']);
+  assert.deepEqual(await page.locator('#key td:nth-child(3)').allTextContents(), ['present', 'present', 'replaced']);
+  for (const options of [undefined, {...PHONE, colorScheme: 'dark'}]) {
+    const linked = await open(node.url, options);
+    await linked.goto(page.url());
+    await shows(linked, '#key', '2 values, whose writers');
+  }
+  await page.click('#trail a');
+  await follow('price/', 'The first 200 names');
+  await page.click('#more');
+  await shows(page, '#listed', 'The first 400 names');
+  assert.equal((await names())[399], '0399');
+  await page.goBack();
+  await shows(page, '#listed', '2 names');
+  for (const [text, name] of [['4999', 'price/4999'], ['[a]*', 'config/<b>[a]*&#']]) {
+    await page.fill('#search', text);
+    await shows(page, '#keys', name);
+    assert.deepEqual(await names(), [name]);
+  }
+  await page.fill('#search', '');
+  await shows(page, '#listed', '2 names');
+  await page.check('#only-conflicts');
+  await shows(page, '#keys', 'config/db/pool');
+  for (const [method, target, status] of [['PUT', 'value?key=k', 405], ['POST', 'add?key=k&amount=1', 405], ['GET', 'status', 404]])
+    assert.equal((await page.request.fetch(`${node.bare}v1/${target}`, {method})).status(), status);
+  await page.route('**/v1/keys?*', route => route.fulfill({body: '{"key":"a"}\n{"ke'}));
+  await page.click('#reload');
+  await shows(page, '#listed', 'not complete');
+});
+
 test('fifty peers and a thousand events a second, dark', async ({open}) => {
   const {url} = await launch(path.resolve(process.env.GOSSIP_PLAYERS), [gossip, '600', '10'], 'node.log');
   const page = await open(url, {colorScheme: 'dark'});

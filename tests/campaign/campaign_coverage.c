@@ -90,6 +90,8 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.puts, "puts");
     COUNT(checker.deletes, "deletes");
     COUNT(checker.with_condition, "events with a condition");
+    COUNT(checker.additions, "additions");
+    COUNT(checker.sums_read, "sums that were checked");
     COUNT(checker.reads_by_row[ROW_NEW], "reads at a node that never had the values");
     COUNT(checker.reads_by_row[ROW_CATCHING_UP], "reads at a node that catches up");
     COUNT(checker.reads_by_row[ROW_CUT_OFF], "reads at a restarted node that hears nobody");

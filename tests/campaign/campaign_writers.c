@@ -6,6 +6,9 @@
 
 enum { KEPT = 4 };
 
+/* Limited members may write the keys that begin with k0. */
+#define COUNTER "k0sum"
+
 /* Contexts of one key, or cursors. Later places are replaced less often. NULL: none yet. */
 struct tokens {
     char *texts[KEPT];
@@ -87,6 +90,14 @@ static void read_prefix(struct writers *writers, unsigned node)
     world_read(writers->world, node, &query, NULL);
 }
 
+void writers_read_counts(struct writers *writers, unsigned node)
+{
+    if (writers->plan->addition_percent == 0)
+        return;
+    world_read_sum(writers->world, node, COUNTER, &(int64_t){0}, &(int){0});
+    world_check_census(writers->world, node);
+}
+
 void writers_begin(struct writers *writers, const struct action *action)
 {
     const struct world_options *options = &writers->plan->options;
@@ -95,6 +106,8 @@ void writers_begin(struct writers *writers, const struct action *action)
         return;
     /* Each action has its own random numbers, so that dropping one changes the others little. */
     writers->lots.state = options->seed ^ (uint64_t)(action - writers->plan->actions + 1) << 44;
+    if (happens(writers, writers->plan->addition_percent / 2))
+        writers_read_counts(writers, action->node);
     if (below(writers, 32) == 0)
         read_prefix(writers, action->node);
     if (below(writers, 8) == 0)
@@ -135,6 +148,15 @@ bool writers_publish(struct writers *writers, unsigned node, const void *payload
 
     if (writers->plan->options.keys == 0)
         return world_publish(writers->world, node, payload, size);
+    if (happens(writers, writers->plan->addition_percent))
+        return world_publish_with(
+            writers->world, node,
+            &(struct gossip_publication){.size = sizeof(publication),
+                                         .key = COUNTER,
+                                         .received_by =
+                                             happens(writers, writers->plan->received_percent),
+                                         .adds = true,
+                                         .amount = (int64_t)below(writers, 2000000) - 500000});
     if (below(writers, 100) < writers->plan->keyed_percent) {
         unsigned key = below(writers, writers->plan->options.keys);
 

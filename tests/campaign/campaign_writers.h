@@ -25,4 +25,7 @@ void writers_set_default(struct writers *writers, unsigned node);
 /* Puts a key that only this node writes, always with the same value. */
 void writers_register(struct writers *writers, unsigned node, uint64_t ttl_ms);
 
+/* If the plan has additions: reads their sum, and the count of keys. */
+void writers_read_counts(struct writers *writers, unsigned node);
+
 #endif

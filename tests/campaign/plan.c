@@ -810,6 +810,7 @@ static void draw_values(struct plan *plan, uint64_t seed, uint64_t events)
         return;
     plan->options.keys = one_in(&drawing, 8) ? 48 : (unsigned)between(&drawing, 1, 6);
     plan->keyed_percent = (unsigned)between(&drawing, 20, 100);
+    plan->addition_percent = (const unsigned[]){0, 10, 30}[plan->options.seed % 3];
     if (one_in(&drawing, 2)) {
         uint64_t every = skewed(&drawing, 32);
 

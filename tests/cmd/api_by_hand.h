@@ -83,7 +83,7 @@ static inline struct api_response ask_with(const char *line, struct api_request 
 
 static inline struct api_response ask_as(enum api_asker asker, const char *line)
 {
-    static const struct permit reading;
+    static const struct permit reading = {.reads_all = true};
 
     return ask_with(line, (struct api_request){.asker = asker,
                                                .permit = asker == API_BEARER ? &reading : NULL});

@@ -528,30 +528,32 @@ static void test_idle_time_finishes_a_count_of_keys(void **state)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct census *census = &node->api->census;
+    struct counting *counting = &node->api->counting;
 
     (void)state;
     assert_int_equal(gossip_bootstrap(node->gossip), 1);
     publish_text(node, "x");
-    write_key(node, "a", "1");
-    write_key(node, "b", "2");
-    write_key(node, "c", NULL);
+    for (unsigned i = 0; i < 300; i++) {
+        char key[16];
+
+        snprintf(key, sizeof(key), "k%u", i);
+        write_key(node, key, i > 0 ? "1" : NULL);
+    }
     assert_int_equal(api_count_timeout_ms(node->api), -1);
-    *census = (struct census){.so_far.keys = 1, .after = "a"}; /* A request ran out of time. */
+    assert_null(counting_go_on(counting, node->gossip, 0)); /* A request runs out of time. */
     while (api_count_timeout_ms(node->api) >= 0)
         api_count(node->api);
-    assert_true(census->has_count);
-    assert_int_equal(census->count.keys, 2);
+    assert_int_equal(counting_go_on(counting, node->gossip, 0)->keys, 299);
+    assert_int_equal(counting_go_on(counting, node->gossip, 0)->age_ms, 0);
 
-    /* A count is old if a write has come after its start, even if it has only just ended. */
-    assert_int_equal(census_go_on(census, node->gossip)->age_ms, 0);
-    write_key(node, "a", NULL);
-    census->so_far = (struct key_count){.keys = 1};
-    strcpy(census->after, "a");
-    assert_true(census_go_on(census, node->gossip)->age_ms > 0);
-    assert_int_equal(census->count.keys, 2);
-    assert_int_equal(census_go_on(census, node->gossip)->age_ms, 0);
-    assert_int_equal(census->count.keys, 1);
+    /* A count is old until the events after it are looked at, which takes less than a new one. */
+    for (unsigned i = 0; i < 40; i++)
+        write_key(node, "k1", NULL);
+    assert_true(api_count_timeout_ms(node->api) >= 0);
+    assert_true(counting_go_on(counting, node->gossip, 0)->age_ms > 0);
+    assert_int_equal(counting->count.keys, 299);
+    assert_int_equal(counting_go_on(counting, node->gossip, 0)->age_ms, 0);
+    assert_int_equal(counting->count.keys, 298);
     destroy_world(world);
 }
 

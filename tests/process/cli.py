@@ -273,7 +273,7 @@ class CommandTest(CommandFixture):
         directory = self.init()
         for where in directory, self.path("none"):
             for verb in ["publish", "x"], ["publish", "-"], ["peers"], ["status"], ["stop"]:
-                self.check(gossip(*verb, "--dir", where), NO_NODE, out=b"",
+                self.check(gossip(*verb, "--dir", where, stdin=b"x"), NO_NODE, out=b"",
                            err=[where, "gossip"])
         # Nor where a socket has stayed behind.
         self.start(directory).end(signal.SIGKILL)
@@ -856,10 +856,9 @@ class CommandTest(CommandFixture):
         """It is named, also where several letters stand behind one dash."""
         for arguments in (["-xy"], ["--all", "-xy"], ["--dir", "D", "-x"], ["--dir", "D", "--jason"],
                           ["--json=1"]):
-            self.check(gossip("log", *arguments), USAGE,
-                       err="the option %s is not known" % arguments[-1])
-            self.check(gossip("log", *arguments, "-z"), USAGE,
-                       err="the option %s is not known" % arguments[-1])
+            for more in [], ["-z"]:
+                self.check(gossip("log", *arguments, *more), USAGE,
+                           err="the option %s is not known" % arguments[-1].partition("=")[0])
         for arguments in ["-json"], ["--dir", "D", "-json", "-all"]:
             self.check(gossip("log", *arguments), USAGE, err="-json is written with two dashes: --json")
 

@@ -66,7 +66,7 @@ class AloneTest(MembersFixture):
         clients = [Connection(self.path("b")) for _ in range(5)]
         for client, target in zip(clients, ["value?key=k&", "value?key=k&", "keys?", "keys.json?", "values/get?"]):
             self.addCleanup(client.close)
-            client.request("POST" if "get" in target else "GET", f"/v1/{target}complete=1", "k")
+            client.request("POST" if "get" in target else "GET", f"/v1/{target}complete=1", "k" if "get" in target else None)
         self.assertEqual(self.readiness("b"), "no-values")
         clients.pop(0).close()
         self.up("a")

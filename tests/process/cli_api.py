@@ -27,9 +27,9 @@ from sidecar import FLAGS, LINES, READER, WRITER, WRONG, SidecarFixture
 # The right that each route needs, by its name in the description. "keys" is a write that a token's
 # prefixes can cover, and "events" one that they cannot.
 RIGHTS = {name: right for right, names in {
-    "read": "get getMany history planUndo keys view log watch wait clock relation peers members status live start "
+    "read": "get getMany history planUndo keys sum view log watch wait clock relation peers members status live start "
             "problems describe health readiness metrics",
-    "keys": "put delete putMany",
+    "keys": "put delete putMany add",
     "events": "publish",
     "operator": "proofs proof proofRecord export beginBackup backup invitations invite revoke renew evict remove "
                 "admit dismiss bootstrap page takeFloor leave prune stop faults"}.items() for name in names.split()}
@@ -48,7 +48,7 @@ class RightsTest(SidecarFixture):
                 for token, key, allowed in ((None, "flag/a", ""), (WRONG, "flag/a", ""), (READER, "flag/a", "read"),
                                             (FLAGS, "flag/a", "read keys"), (FLAGS, "flag", "read"),
                                             (WRITER, "other", "read keys events")):
-                    query = f"?key={key}" if path == "/v1/value" else ""
+                    query = {"/v1/value": f"?key={key}", "/v1/add": f"?key={key}x&amount=1"}.get(path, "")
                     body = f"{key}\tv\n" if "requestBody" in route else None
                     for verb in [method.upper()] + ["HEAD"] * (method == "get"):
                         with self.subTest(verb=verb, path=path, allowed=allowed):
@@ -62,8 +62,8 @@ class RightsTest(SidecarFixture):
                             else:
                                 self.assertIn(status, (200, 400) if RIGHTS[name] == "read" else (200,))
         self.assertEqual(seen, set(RIGHTS))
-        self.assertEqual({json.loads(line).get("key") for line in self.do("log", "--json").splitlines()},
-                         {"flag/a", "other", None})
+        self.assertEqual({json.loads(line).get("key", "")[:6] for line in self.do("log", "--json").splitlines()},
+                         {"flag/a", "other", "otherx", ""})
         self.assertEqual(self.ask(None, "GET", "/no/such/path")[0], 401)
 
     def test_one_key_outside_refuses_a_batch(self):

@@ -346,7 +346,7 @@ class MachineTest(Fixture):
 
     def test_a_query_with_any_number_of_arguments_is_answered(self):
         self.up()
-        answers = [self.ask(READER, "GET", "/v1/clock?" + "a=1&" * count) for count in range(100, 3001, 20)]
+        answers = [self.ask(READER, "GET", "/v1/clock?" + "_=1&" * count) for count in range(100, 3001, 20)]
         self.assertEqual({status for status, _ in answers}, {200, 414})
         self.assertEqual(answers[18][0], 200, "0.7.0 serves 460 arguments")
         self.assertIn("too many arguments", json.loads(answers[-1][1])["error"])

@@ -249,7 +249,7 @@ class CommandTest(CommandFixture):
         payloads = [b"hello", "h\u00e4lt \u20ac".encode(), b"\x1b[31m\x9b2J", b"\x00\x01\xff", b"",
                     b"quote \" slash \\ line\nline", bytes(range(256))]
         for count, payload in enumerate(payloads, 1):
-            self.check(gossip("publish", *where, "-", stdin=payload), OK,
+            self.check(gossip("publish", *where, "-" if payload else "", stdin=payload), OK,
                        out=b"n1:%d\n" % count)
         self.check(gossip("publish", *where, "--json", "argument"), OK,
                    out=b'{"dot":"n1:8"}\n')

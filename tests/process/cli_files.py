@@ -169,9 +169,11 @@ class CommandTest(CommandFixture):
                                "node", "--dir", directory, "--listen", "127.0.0.1:0"], stderr=subprocess.DEVNULL) as node:
             try:
                 self.check(gossip("wait", "--dir", directory, "up", "--timeout", f"{PATIENCE}s"), OK)
-                for file, said in ("new.db", "there is no such file"), ("old.db", "an older file"):
+                for file, code in ("new.db", OK), ("old.db", NO):
                     done = gossip("backup", "--dir", directory, f"{folder}/{file}")
-                    self.assertEqual((done.code, file in done.err, said in done.err), (OK, True, True), done)
+                    self.assertEqual((done.code, "among its own files" in done.err), (code, True), done)
+                self.check(gossip("verify", f"{folder}/new.db"), OK)
+                self.assertEqual(Path(folder, "old.db").read_bytes(), b"")
                 self.check(gossip("backup", "--dir", directory, self.path("shared.db")), OK)
             finally:
                 node.terminate()

@@ -164,7 +164,7 @@ class LackingTest(RetentionFixture):
         self.do("a", "put", "key", "value")
         a.end()
         b = self.up("b", "--payload-max", "1MB", "--alone-after", "1ms")
-        load = self.begin("b", "load", "--no-header", "-", stdin=subprocess.PIPE)
+        load = self.begin("b", "load", "--no-header", "--take-last", "-", stdin=subprocess.PIPE)
         print(*(f"large,{letter * 700000}" for letter in "ab"), "mark,x", sep="\n", file=load.stdin, flush=True)
         wait_until(lambda: self.call("b", "get", "mark", "--partial").code == OK, "the first rows")
         self.up("a", "--payload-max", "1MB", join=b)

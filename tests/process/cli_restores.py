@@ -155,7 +155,7 @@ class RestoresTest(RetentionFixture):
         a.end()
         b = self.up("b", "--alone-after", "1m", "--restorable=start")
         rows = "".join(f"k{number:04},loaded\n" for number in range(3000)) + "key,first\n" + "key,last\n"
-        with subprocess.Popen([GOSSIP, "load", "--dir", self.path("b"), "--no-header", "-"], stdin=subprocess.PIPE,
+        with subprocess.Popen([GOSSIP, "load", "--dir", self.path("b"), "--no-header", "--take-last", "-"], stdin=subprocess.PIPE,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as load:
             load.stdin.write(rows.encode())
             load.stdin.close()

@@ -160,7 +160,7 @@ class RetentionTest(RetentionFixture):
         self.assertEqual(self.prune("a", "--keep", "1e3"), (1000, 1000, "retained"))
         self.assertIn(self.prune("a", "--keep", "20kB")[1], range(50, 200))
         self.assertIn("you asked to keep the newest 2 events", self.do("a", "prune", "--keep", "2"))
-        result = self.call("a", "watch", "--after", cursor, "--count", "1", "--json")
+        result = self.call("a", "watch", "--after", cursor, "--count", "1", "--json", "--accept-loss")
         self.assertIn("events of a up to 1998 are pruned", result.err)
         self.assertEqual(json.loads(result.out)["dot"], "a:1999")
         self.check(self.call("a", "watch", "--after", "a:5"), NO, err="a:5 is pruned")
@@ -231,7 +231,7 @@ class RetentionTest(RetentionFixture):
         now = self.do("b", "clock", "--token").strip()
         log = self.request("b", "/v1/log")
         raw = self.request("b", "/v1/watch?after=" + now)
-        with subprocess.Popen([GOSSIP, "watch", "--dir", b.directory, "--after", now, "--count", "1"],
+        with subprocess.Popen([GOSSIP, "watch", "--dir", b.directory, "--after", now, "--count", "1", "--accept-loss"],
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment()) as watch:
             try:
                 wait_until(lambda: "gossip_api_watchers 2" in self.metrics("b"), "both watch")

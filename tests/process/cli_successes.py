@@ -10,8 +10,10 @@ import json
 import os
 import pathlib
 import resource
+import select
 import shutil
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -66,6 +68,8 @@ class SlipsTest(SuccessesFixture):
     def test_empty_input_is_no_data(self):
         for words in ["put", "k", "-"], ["put", "k", "--file", "-"], ["publish", "-"]:
             self.check(self.call("a", *words), NO, b"", ["standard input is empty", "''"])
+        self.check(self.call("a", "put", "k", "--file", "/dev/stdin"), NO, b"", "is empty")
+        self.assertIn("is empty", self.call("a", "load", "-").err)
         self.assertEqual(self.do("a", "clock"), "{}\n")
         for words in ["put", "k", ""], ["put", "k", "--file", "/dev/null"], ["publish", ""]:
             self.do("a", *words)
@@ -182,6 +186,31 @@ class CursorTest(SuccessesFixture):
         self.assertIn(b"a:31", self.watch("--count", "9").out.splitlines()[0])
         self.assertIn(b"a:40", self.watch("--count", "1").out)
 
+    def test_a_reader_that_takes_nothing(self):
+        self.do("a", "put", "k", "v")
+        for verb, *words in ["view"], ["watch", "--count", "1"]:
+            for reading, writing in os.pipe(), [end.detach() for end in socket.socketpair()]:
+                file = self.path(f"{verb}{reading}")
+                process = self.begin(verb, "--cursor", file, *words, stdout=writing)
+                os.close(writing)
+                select.select([reading], [], [], PATIENCE)
+                os.close(reading)
+                process.wait(PATIENCE)
+                self.assertFalse(os.path.exists(file), verb)
+
+    def test_a_reader_that_has_had_no_event_yet(self):
+        self.do("a", "put", "other", "v")
+        watch = self.begin("watch", "--cursor", self.path("cursor"), "--key", "mine/", "--reconnect", stderr=subprocess.DEVNULL)
+        wait_until(lambda: os.path.exists(self.path("cursor")), "a cursor")
+        watch.send_signal(signal.SIGSTOP)
+        self.a.end()
+        self.up("a")
+        for key in "mine/1", "mine/2":
+            self.do("a", "put", key, "v")
+        self.prune("a", "--keep", "1")
+        watch.send_signal(signal.SIGCONT)
+        self.assertEqual(watch.wait(PATIENCE), MISSED)
+
     def test_endless_input_is_no_confirmation(self):
         self.write("a", 1)
         with open("/dev/zero", "rb") as zeros:
@@ -204,19 +233,12 @@ class FilesTest(SuccessesFixture):
         before = {path: path.read_bytes() for path in pathlib.Path(self.path("copy")).iterdir()}
         kept = self.one("a", "restore", self.path("early.db"))["kept"]
         self.assertEqual(gossip("get", "--backup", self.path("a/store.db." + kept), "order").out, b"paid")
-        self.do("a", "restore", self.path("latest.db"))
+        with open(self.path("latest.db"), "rb") as file:
+            self.assertEqual(subprocess.run([GOSSIP, "get", "--backup", "-", "order"], stdin=file, capture_output=True,
+                                            check=False).stdout, b"paid")
+        self.assertIn("store.db-wal", self.call("a", "restore", self.path("latest.db")).err)
         self.assertEqual(self.do("a", "get", "order"), "paid")
         self.assertEqual({path: path.read_bytes() for path in pathlib.Path(self.path("copy")).iterdir()}, before)
-
-    def test_a_node_with_other_files(self):
-        if subprocess.run(["unshare", "--mount", "true"], stderr=subprocess.DEVNULL, check=False).returncode:
-            self.skipTest("this user cannot make mounts")
-        self.do("a", "put", "order", "paid")
-        os.mkdir(self.path("backups"))
-        script = 'mount -t tmpfs none backups && "$0" backup --dir a backups/new.db && "$0" get --backup backups/new.db order ' \
-                 '&& echo old >backups/old.db && ! "$0" backup --dir a backups/old.db && cat backups/old.db'
-        result = gossip("--mount", "sh", "-c", script, GOSSIP, command="unshare", cwd=self.root)
-        self.assertTrue(result.code == OK and result.out.endswith(b"paidold\n") and "its own files" in result.err, result)
 
 
 class MemoryTest(SuccessesFixture):

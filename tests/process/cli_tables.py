@@ -27,11 +27,11 @@ ODD = 'q"b\\n\nü€'
 # Arguments with which a request has an answer, where it needs some.
 NEEDED = {**dict.fromkeys(["/v1/history", "/v1/history.json"], "key=gone"),
           **dict.fromkeys(["/v1/undo", "/v1/undo.json"], "range=n1:1..n1:2"),
-          "/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1", "/v1/view": "dump=1",
+          "/v1/value": "key=k", "/v1/sum": "key=n", "/v1/add": "key=n&amount=1", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1", "/v1/view": "dump=1",
           "/v1/wait": "for=in-step", "/v1/proof": "id=ab", "/v1/proof/record": "id=ab"}
 
 # The route of each verb whose help lists the fields of --json, and the fields that only the route has.
-ANSWERS = {"publish": ("post", "events"), "put": ("put", "value"), "delete": ("delete", "value"),
+ANSWERS = {"publish": ("post", "events"), "put": ("put", "value"), "delete": ("delete", "value"), "add": ("post", "add"), "sum": ("get", "sum"),
            "get": ("get", "value", "base", "base_pruned"), "invite": ("post", "invitations"),
            "log": ("get", "log", "delivery", "cursor", "from", "via"),
            "evict": ("post", "evict", "alive", "taken_back", "unlisted", "keys"),
@@ -128,11 +128,12 @@ class TablesTest(CommandFixture):
                         self.assertIn(f"argument {name} ", self.refusal(method, f"{path}?{name}=maybe"))
                 self.assertIn("second time", self.refusal(method, base + "full=0&full=1"))
                 self.assertEqual(self.ask(method, base, b"\x1f\x8b", {"Content-Encoding": "gzip"})[0], 415)
-                if "requestBody" not in self.description["paths"][path][method.lower()] and \
-                        path not in ("/v1/view", "/v1/watch", "/v1/wait") and (method, path) != ("DELETE", "/v1/value"):
-                    self.assertIn("takes no body", self.refusal(method, base, body=b"prefix=cart/"))
+                if "requestBody" not in self.description["paths"][path][method.lower()]:
+                    self.refusal(method, base, body=b"prefix=cart/")
         self.assertEqual(self.state(), before)
-        for target, nearest in ("/v1/keys?key=a", "prefix"), ("/v1/log?prefix=a", "key"):
+        self.refusal("GET", "/v1/watch?after=n1:1", body=b"key=cart/")
+        self.refusal("GET", "/v1/wait?clock=n1:1&dot=n1:9&by=3")
+        for target, nearest in ("/v1/keys?color", "colour"), ("/v1/keys?key=a", "prefix"), ("/v1/log?prefix=a", "key"):
             self.assertIn(f"the nearest is {nearest};", json.loads(self.ask("GET", target)[2])["hint"])
         self.assertEqual(self.ask("PUT", "/v1/value?key=k", b"", {"Content-Encoding": "identity"})[0], 200)
         self.assertEqual(self.ask("GET", "/healthz?t=1")[0], 200)  # A balancer may add that, and it selects nothing.
@@ -255,6 +256,7 @@ class TablesTest(CommandFixture):
         hold("PUT", "/v1/values.json?check=1", b"many\tv")
         hold("PUT", "/v1/values.json?received_by=99&timeout_ms=1", b"many\tv\nmore\tv", 504)
         hold("DELETE", "/v1/invitations.json?id=" + hold("POST", "/v1/invitations")[0]["id"])
+        hold("POST", "/v1/add?key=n&amount=1")
         hold("POST", "/v1/values/get", b"many\ngone")
         hold("POST", "/v1/values/get.json", b"many\ngone")
         hold("POST", "/v1/backup?file=" + self.path("copy"))

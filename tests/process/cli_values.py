@@ -94,7 +94,7 @@ class ValuesTest(CommandFixture):
         self.check(self.call("get", "file"), OK, out=BYTES)
         self.assertEqual(base64.b64decode(self.read("file")["values"][0]["data_base64"]), BYTES)
         for value in b"", b"a\0b", b"x" * 65536, BYTES:
-            self.do("put", "k", "-", stdin=value)
+            self.do("put", "k", "-" if value else "", stdin=value)
             self.check(self.call("get", "k"), OK, out=value)
             self.assertEqual(self.http("GET", "value?key=k", Accept="text/plain")[:2], (200, value))
         self.check(self.call("put", "k", "-", stdin=bytes(65537)), NO, err="larger than 65536")

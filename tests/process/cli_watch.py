@@ -151,7 +151,7 @@ class WatchTest(fixture.CommandFixture):
 
     def publish(self, directory, *payloads):
         for payload in payloads:
-            self.check(gossip("publish", "--dir", directory, "-", stdin=payload), OK)
+            self.check(gossip("publish", "--dir", directory, "-" if payload else "", stdin=payload), OK)
 
     def data(self, lines):
         return [json.loads(line)["data"] for line in lines]

@@ -1,7 +1,7 @@
 # The Python package, by pytest. Python cannot load a library that needs a sanitizer.
 if not is_sanitized
   libraries = [libgossip_server, libgossip_sim]
-  foreach name : ['calls', 'clock', 'ends', 'guest', 'hosts', 'page', 'port', 'present', 'sim', 'start', 'structs', 'update']
+  foreach name : ['browsing', 'calls', 'clock', 'ends', 'guest', 'hosts', 'page', 'port', 'present', 'sim', 'start', 'structs', 'update']
     scripts += {'python_' + name: {'file': 'run.py', 'args': [gossip_command, 'test_' + name + '.py'],
       'depends': libraries, 'quick': name not in ['ends', 'guest', 'hosts'], 'timeout': 1200}}
   endforeach

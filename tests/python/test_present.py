@@ -22,7 +22,7 @@ from gossip_node.sim import Sim
     (gossip_node.Invalid, "needs a name", {"founds": True}),
     (gossip_node.Invalid, "a name has", {"name": "n 1", "founds": True}),
     (gossip_node.Invalid, "invitation", {"name": "n1", "invitation": "nonsense"}),
-    (gossip_node.Invalid, "--keep-all=1 is not known", {"name": "n1", "founds": True, "keep_all": 1}),
+    (gossip_node.Invalid, "--keep-all is not known", {"name": "n1", "founds": True, "keep_all": 1}),
     (gossip_node.Invalid, "--keep", {"name": "n1", "founds": True, "keep": ["1d", "lots"]}),
     (gossip_node.Invalid, "NUL", {"name": "n1", "founds": True, "keep": "1d\0"}),
     (gossip_node.Invalid, "--period", {"name": "n1", "founds": True, "period": timedelta(hours=1)}),

@@ -125,14 +125,11 @@ class NaiveRecord(Record):
 
 
 class Counter(Recipe):
-    async def run(self):
-        self.counter = page.Counter(self.node, "sold/")
-
     async def change(self, number):
-        await self.counter.add(2**number)
+        await page.sell_pens(self.node, str(number), 2**number)
 
     def result(self):
-        return bits(page.counted(self.view))
+        return bits(sum(int(value.data) for key, value in self.view.items() if key.startswith("sold/")))
 
 
 class NaiveCounter(Recipe):
@@ -163,10 +160,7 @@ class NaiveSale(Counter):
 
     async def change(self, number):
         await page.sell(self.node, "monday", number, 2**number)
-        await super().change(number)
-
-    def result(self):
-        return bits(page.counted({key: value for key, value in self.view.items() if key.startswith("sold/")}))
+        await self.node.add("sold", 2**number)
 
 
 class Table(Recipe):

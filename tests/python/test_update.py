@@ -74,14 +74,6 @@ def test_tasks_take_turns(node):
     assert node.get("k").all == [b"50"] and len(tries) == 50
 
 
-@pytest.mark.parametrize("place", ["node-aio"], indirect=True)
-def test_tasks_warn_for_each_key(node, caplog):
-    for key in "x", "y":
-        make_conflict(node, b"1", b"2", key=key)
-        node.put(key, node.get(key).data, if_match=node.get(key).context)
-        assert f"drops values of '{key}'" in caplog.text
-
-
 @plain
 def test_one_of_twenty_creates(node):
     def create(number):
@@ -212,13 +204,14 @@ def test_the_timeout_ends_the_tries(node, monkeypatch):
     assert node.get("k").all == [b"other"]
 
 
-def test_a_put_that_drops_a_value_warns_once(node, caplog):
-    gossip_node._update._warned_lines.clear()
-    for pick, count in ((lambda value: value.all[0], 0), (lambda value: value.data, 1), (lambda value: value.data, 1)):
-        make_conflict(node, b"1", b"1")
-        value = node.get("k")
-        node.put("k", add_one(pick(value)), context=value.context)
-        assert node.get("k").all == [b"2"] and caplog.text.count("drops values of 'k'") == count
+def test_data_hides_no_conflict(node):
+    make_conflict(node, b"1", b"1")
+    assert node.get("k").data == b"1"
+    make_conflict(node, b"1", b"2")
+    value = node.get("k")
+    with pytest.raises(gossip_node.Conflict, match="newest"):
+        add_one(value.data)
+    assert value.newest == value.all[0] == b"2"
 
 
 def test_pruned_names_the_argument_of_python(place, node):

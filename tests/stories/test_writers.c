@@ -239,15 +239,17 @@ static void count_by_gets(struct gossip *gossip, size_t counts[KEYS])
 /* As `keys` and the count of `status` do it. */
 static void count_by_keys(struct gossip *gossip, size_t counts[KEYS])
 {
-    struct gossip_query query = {sizeof(query), "", GOSSIP_MATCH_PREFIX};
-    struct gossip_values *values;
+    struct gossip_listing_query query = {sizeof(query)};
+    struct gossip_listed listed = {sizeof(listed)};
+    struct gossip_listing *listing;
     int found;
 
-    assert_int_equal(gossip_values_open(gossip, &query, &values), GOSSIP_OK);
-    while ((found = values_count_next(values)) > 0)
-        counts[number_of(values_rewind(values), 2)] += values_count(values);
+    assert_int_equal(gossip_listing_open(gossip, &query, &listing), GOSSIP_OK);
+    while ((found = gossip_listing_next(listing, &listed)) > 0 || found == GOSSIP_ERR_INDEXING)
+        if (found > 0)
+            counts[number_of(listed.key, 2)] += listed.count;
     assert_int_equal(found, 0);
-    gossip_values_close(values);
+    gossip_listing_close(listing);
 }
 
 static void count_by_view(struct gossip *gossip, bool is_sorted, size_t counts[KEYS])

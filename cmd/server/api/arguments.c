@@ -106,12 +106,15 @@ static const char *find_nearest(const struct route *route, const char *name)
 
     if (find_in(route->parameters, twin))
         return twin;
-    for (const struct route_parameter *known = route->parameters; known && known->name; known++) {
-        size_t distance = nearest_distance(known->name, name);
+    for (size_t i = 0; i < 2; i++) {
+        for (const struct route_parameter *known = i == 0 ? route->parameters : route_common;
+             known && known->name; known++) {
+            size_t distance = nearest_distance(known->name, name);
 
-        if (known->text && distance < least) {
-            least = distance;
-            nearest = known->name;
+            if (known->text && distance < least) {
+                least = distance;
+                nearest = known->name;
+            }
         }
     }
     return nearest;

@@ -15,7 +15,7 @@ struct batch_row {
     size_t size;
     uint64_t ttl_ms;
     enum gossip_condition condition;
-    const char *context; /* For GOSSIP_IF_UNCHANGED. */
+    const char *context; /* It replaces only these values; or NULL. */
     bool deletes;
 };
 

@@ -62,9 +62,10 @@ static void handle_subject(struct api *api, api_handler *handle, const struct ap
     struct subject subject = api_subject(api);
 
     /* Values have no clock in their text, and to fold looks at every author. */
-    subject.folding = handle == api_handle_value || handle == api_handle_values
-                          ? FOLD_NONE
-                          : api_folding(request);
+    subject.folding =
+        handle == api_handle_value || handle == api_handle_sum || handle == api_handle_values
+            ? FOLD_NONE
+            : api_folding(request);
     subject.names = api_names(api, api_is_set(request, "full"), subject.folding);
     subject.colour = request->plain && api_is_set(request, "colour");
     if (subject.names)

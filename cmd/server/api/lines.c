@@ -113,7 +113,7 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
         .context = row->context,
         .condition = row->condition,
         .complete = row->condition != GOSSIP_ALWAYS && all->complete,
-        .seen = row->deletes || row->condition != GOSSIP_ALWAYS ? NULL : all->seen,
+        .seen = row->deletes || row->context || row->condition != GOSSIP_ALWAYS ? NULL : all->seen,
         .received_by = all->received_by,
         .timeout_ms = all->timeout_ms};
     struct api *api = lines->api;

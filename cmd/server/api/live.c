@@ -16,6 +16,7 @@ enum {
     SERVES_MOST_MS = 3000,
     /* After a longer pause, a look reads the newest events and no sample of the pause. */
     FOLLOWED_MS = 5000,
+    FOLLOWED_COUNTING_MS = 1,
 };
 
 static uint64_t processor_ms(void)
@@ -102,6 +103,8 @@ static int look(struct api *api, const struct subject *subject)
                             live->wall_ms);
     if (error < 0)
         return error;
+    live->keys = counting_go_on(&api->counting, subject->gossip,
+                                goes_on ? FOLLOWED_COUNTING_MS : COUNTING_MS);
     text_clear(&live->json);
     live_json_begin(live, subject, api->start_ms, &live->json);
     return live->json.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;

@@ -32,7 +32,8 @@ struct live {
 
     /* The last look. */
     uint64_t wall_ms;
-    double rates[RATES]; /* Per second. */
+    double rates[RATES];          /* Per second. */
+    const struct key_count *keys; /* NULL: they are not counted yet. */
     struct lags lags;
     struct recent recent;
     struct text json; /* The answer up to its events. */

@@ -118,6 +118,8 @@ void live_json_begin(const struct live *live, const struct subject *subject, uin
     add_warnings(subject, ret_text);
     verdict_put(subject, ret_text);
     json_put_number(ret_text, "kept", subject_events_kept(subject));
+    json_put_known(ret_text, "keys", live->keys ? live->keys->keys : UINT64_MAX);
+    json_put_known(ret_text, "conflicts", live->keys ? live->keys->conflicts : UINT64_MAX);
     json_put_number(ret_text, "files", has_room ? room.files : 0);
     json_put_number(ret_text, "limit", has_room ? room.limit : 0);
     add_rates(live, ret_text);

@@ -89,6 +89,12 @@ static void add_node(const struct live *live, const struct subject *subject, boo
             text_print(text, " of %s", units_write_size(room.limit).text);
     }
     text_add(text, "\n");
+    if (live->keys && live->keys->keys > 0) {
+        colour_add(text, subject->colour, COLOUR_HEADING, "keys", 9);
+        text_print(text, "%" PRIu64 ", %" PRIu64 " in conflict%s\n", live->keys->keys,
+                   live->keys->conflicts,
+                   live->keys->conflicts > 0 ? "; `gossip keys --conflicts` lists them" : "");
+    }
     colour_add(text, subject->colour, COLOUR_HEADING, "network", 9);
     add_rate(text, live->rates[RATE_BYTES_RECEIVED] / 1000, " kB/s in, ");
     add_rate(text, live->rates[RATE_BYTES_SENT] / 1000, " kB/s out; ");

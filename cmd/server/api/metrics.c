@@ -296,7 +296,7 @@ static void add_fields(const struct subject *subject, const struct metric *table
 static void add_all(struct api *api, const struct subject *subject, const struct figures *all,
                     struct text *text)
 {
-    const struct key_count *keys = census_go_on(&api->census, subject->gossip);
+    const struct key_count *keys = counting_go_on(&api->counting, subject->gossip, COUNTING_MS);
     const struct gossip_store_figures *save = &all->store.calls[GOSSIP_STORE_SAVE];
     const struct shown_pruning *keeping = subject->pruning;
     const struct shown_websockets *websockets = subject->websockets;

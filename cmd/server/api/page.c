@@ -143,6 +143,17 @@ void api_handle_page_url(struct api *api, const struct subject *, const struct a
     api_answer(response, request->plain);
 }
 
+/* The routes that the page's script asks. They only read. */
+static bool is_for_page(const char *path)
+{
+    static const char *const paths[] = {"/v1/live", "/v1/keys", "/v1/value", "/v1/history"};
+
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+        if (strcmp(paths[i], path) == 0)
+            return true;
+    return false;
+}
+
 void api_handle_page(struct api *api, const struct api_request *request,
                      struct api_response *ret_response, char ret_cookie[API_COOKIE_SIZE])
 {
@@ -165,7 +176,7 @@ void api_handle_page(struct api *api, const struct api_request *request,
         response.status = 303;
     } else if (!has_cookie(request->cookies, pair)) {
         refuse_visit(request, &response);
-    } else if (strcmp(request->path, "/v1/live") == 0) {
+    } else if (is_for_page(request->path)) {
         api_handle(api, &get, &response);
     } else {
         answer_file(request->path, &response);

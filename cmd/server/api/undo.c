@@ -27,7 +27,7 @@ static const struct {
     [UNDO_SAME] = {"skip", "same", "it is as it was before"},
     [UNDO_CHANGED] = {"refuse", "changed", "it was also changed outside of this range"},
     [UNDO_HIDDEN] = {"refuse", "fork", "a fork may hide its old value; look in a backup"},
-    [UNDO_CONFLICT] = {"refuse", "conflict", "it had several values"},
+    [UNDO_CONFLICT] = {"refuse", "conflict", "it had more than 64 values"},
     [UNDO_EXPIRING] = {"refuse", "ttl", "its old value had a ttl"},
     [UNDO_UNKNOWN] = {"refuse", "unknown",
                       "it is unknown here whether it had a value; try another node"},

@@ -412,6 +412,14 @@ static bool read_condition(const struct subject *subject, const struct api_reque
         api_answer_error(response, 400, EXIT_USAGE, "all goes with for=in-step", "leave it out");
         return false;
     }
+    if ((step && request->size > 0) ||
+        ((!step || strcmp(step, "received") != 0) &&
+         (api_argument(request, "dot") || api_argument(request, "by") ||
+          api_is_set(request, "direct")))) {
+        api_answer_error(response, 400, EXIT_USAGE, "the request says more than this wait takes",
+                         "dot, by and direct go with for=received, and a body goes without for");
+        return false;
+    }
     if (step && !api_argument(request, "clock")) {
         if (strcmp(step, "received") == 0)
             return api_await_received(subject, request, wait, response);

@@ -1,5 +1,6 @@
 #include "cmd/server/http/http_tcp.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,15 +76,33 @@ static bool is_for_us(const struct http_tcp *http, const struct connection *conn
     return http->is_open || loopback_is_host(host) || is_named(http->page_hosts, host);
 }
 
-static bool send_response(const struct http_tcp *http, struct connection *connection,
-                          const struct api_response *from, const char *cookie)
+/* Without bytes, the HTTP library asks again in the next turn. */
+static ssize_t read_stream(void *stream, uint64_t, char *buffer, size_t capacity)
 {
-    enum { OWN_HEADERS = 6 };
+    int count = api_stream_read(stream, buffer, least(capacity, INT_MAX));
+
+    if (count == API_STREAM_AGAIN)
+        return 0;
+    return count > 0 ? count : count == 0 ? CONNECTION_STREAM_ENDS : CONNECTION_STREAM_BREAKS;
+}
+
+static void close_stream(void *stream)
+{
+    api_stream_close(stream);
+}
+
+/* Takes over the response's stream. */
+static bool send_response(const struct http_tcp *http, struct connection *connection,
+                          struct api_response *from, const char *cookie)
+{
+    enum { OWN_HEADERS = 7 };
+    struct api_stream *stream = from->stream;
     char code[12];
     struct answer_header headers[OWN_HEADERS + PAGE_HEADERS] = {
         {"Content-Type", from->type},
         {"Connection", "close"},
         {"Gossip-Exit", code},
+        {"Gossip-Notice", from->notice.size > 0 ? from->notice.data : nullptr},
         {"Set-Cookie", *cookie ? cookie : nullptr},
         /* It is relative, since a proxy may serve the page under a path. */
         {"Location", *cookie ? "./" : nullptr},
@@ -92,8 +111,11 @@ static bool send_response(const struct http_tcp *http, struct connection *connec
     snprintf(code, sizeof(code), "%d", (int)from->exit_code);
     if (http->page_hosts)
         memcpy(headers + OWN_HEADERS, page_headers, sizeof(page_headers));
-    return connection_answer(connection, &(struct answer){from->status, headers,
-                                                          OWN_HEADERS + PAGE_HEADERS, &from->body});
+    from->stream = nullptr;
+    return connection_answer(connection,
+                             &(struct answer){from->status, headers, OWN_HEADERS + PAGE_HEADERS,
+                                              stream ? nullptr : &from->body, read_stream,
+                                              close_stream, stream});
 }
 
 /* Answers as soon as the headers are complete. Never reads a body. */

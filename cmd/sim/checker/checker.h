@@ -112,6 +112,8 @@ struct checker_stats {
     uint64_t deletes;
     uint64_t with_context;
     uint64_t with_condition;
+    uint64_t additions;
+    uint64_t sums_read;
     uint64_t with_seen;
     uint64_t with_beside;
     uint64_t reissued_puts;
@@ -202,6 +204,10 @@ struct checker_standing {
  * delete, or a conditional write, and has lacked its values throughout the batch. */
 void checker_read_verdict(struct checker *checker, unsigned node, struct checker_standing standing,
                           int verdict, int opened);
+
+/* A node has shown the sum of a counter, or this error. */
+void checker_read_sum(struct checker *checker, unsigned node, const char *counter, int error,
+                      int64_t sum);
 
 /* Whether a write is in the table's last column. */
 static inline bool checker_needs_values(const struct gossip_publication *publication)

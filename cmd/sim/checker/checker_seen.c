@@ -3,6 +3,7 @@
  */
 #include "cmd/sim/checker/checker_state.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -364,7 +365,10 @@ void checker_check_request(struct checker *checker, unsigned number, uint32_t wr
     checker->stats.with_condition += publication->condition != GOSSIP_ALWAYS;
     checker->stats.with_seen += publication->seen != NULL;
     checker->stats.with_beside += event->beside_count > 0;
-    if (!history_has_key(event, publication->key) || ttl_of(event) != publication->ttl_ms ||
+    checker->stats.additions += publication->adds != 0;
+    if (!(publication->adds ? history_note_addition(&checker->history, event, publication)
+                            : history_has_key(event, publication->key)) ||
+        ttl_of(event) != publication->ttl_ms ||
         (event->key != NULL && publication->deletes != (event->payload == NULL)))
         checker_report(checker, INVARIANT_VALUES,
                        "n%u writes another put or delete than it was asked to\n  %s", number + 1,
@@ -439,8 +443,12 @@ void checker_refused(struct checker *checker, unsigned number,
     bool needs_index =
         is_conditional ||
         (publication->key != NULL && (publication->seen != NULL || publication->context != NULL));
+    char key[GOSSIP_VALUE_KEY_MAX + 2];
     bool has_reason;
 
+    /* A script may write a total by hand, and a fork may give it two values. */
+    if (publication->adds && (error == GOSSIP_ERR_STALE || error == GOSSIP_ERR_INVALID))
+        return;
     switch (error) {
     case GOSSIP_ERR_NOT_FOUND:
         checker->stats.refused_early++;
@@ -464,7 +472,9 @@ void checker_refused(struct checker *checker, unsigned number,
         has_reason = needs_index || (publication->deletes && checker->is_full);
         break;
     case GOSSIP_ERR_PERMISSION:
-        has_reason = !checker_may_write(checker, number, publication->key);
+        snprintf(key, sizeof(key), "%s%s", publication->key ? publication->key : "",
+                 publication->adds ? "/" : "");
+        has_reason = !checker_may_write(checker, number, publication->key ? key : NULL);
         break;
     case GOSSIP_ERR_INVALID:
         has_reason = has_foreign_context(checker, number, publication);

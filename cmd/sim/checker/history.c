@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "gossip/base/hex.h"
 #include "gossip/format/frame.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/gossip.h"
@@ -426,4 +427,44 @@ void history_event_text(const struct history *history, uint32_t number, char *re
              "past %s",
              dot, event->time_ms / 1000, (unsigned)(event->time_ms % 1000), event->size,
              event->hash[0], event->hash[1], event->hash[2], event->hash[3], claimed, truth);
+}
+
+void history_name_total(const struct history *history, const char *counter, uint32_t author,
+                        char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    char id[2 * GOSSIP_ID_SIZE + 1];
+
+    hex_write(history->authors[author].id, GOSSIP_ID_SIZE, id);
+    snprintf(ret_key, GOSSIP_VALUE_KEY_MAX + 1, "%s%s%s", counter,
+             counter[strlen(counter) - 1] == '/' ? "" : "/", id);
+}
+
+bool history_has_only_additions(const struct history *history, const char *key)
+{
+    for (size_t i = 0; i < history->event_count; i++) {
+        const struct history_event *event = &history->events[i];
+
+        if (!event->is_void && history_has_key(event, key) && !event->is_addition)
+            return false;
+    }
+    return true;
+}
+
+bool history_note_addition(const struct history *history, struct history_event *event,
+                           const struct gossip_publication *publication)
+{
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    uint64_t total = 0; /* It may wrap on the way back. */
+    char text[24];
+
+    history_name_total(history, publication->key, event->author, key);
+    event->is_addition = true;
+    event->amount = publication->amount;
+    for (uint32_t at = (uint32_t)(event - history->events); at != HISTORY_NONE;
+         at = history->events[at].before)
+        total +=
+            history_has_key(&history->events[at], key) ? (uint64_t)history->events[at].amount : 0;
+    snprintf(text, sizeof(text), "%" PRId64, (int64_t)total);
+    return history_has_key(event, key) && (history_has_payload(event, text, strlen(text)) ||
+                                           !history_has_only_additions(history, key));
 }

@@ -19,6 +19,7 @@
 #include "cmd/base/event_set.h"
 #include "gossip/base/crypto.h"
 #include "gossip/store.h"
+#include "gossip/values.h"
 
 enum {
     /* So many events have their past as a bit set; of later ones only the counts by author are
@@ -87,6 +88,8 @@ struct history_event {
     bool is_apart;    /* It has no result, or one that waits for members: others may overtake it. */
     bool is_withheld; /* A floor has left it out. */
     bool is_damaged;  /* A recovery has lost it. */
+    bool is_addition; /* Its writer was asked to add amount to a counter. */
+    int64_t amount;
 };
 
 struct history {
@@ -168,5 +171,16 @@ void history_counts_text(const struct history *history, const struct counts *cou
 
 /* "n3:17, written by n3 at 12.345 s, 120 bytes, hash 0011aabb, clock {..}, its past {..}" */
 void history_event_text(const struct history *history, uint32_t event, char *ret_text, size_t size);
+
+/* The key under which an author keeps its total of a counter. */
+void history_name_total(const struct history *history, const char *counter, uint32_t author,
+                        char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
+
+/* Whether only additions have written key: no put, no delete, and no copy after a fork. */
+bool history_has_only_additions(const struct history *history, const char *key);
+
+/* Notes what a new event was asked to add. Returns whether it puts the right total. */
+bool history_note_addition(const struct history *history, struct history_event *event,
+                           const struct gossip_publication *publication);
 
 #endif

@@ -235,7 +235,8 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
         node->answered = result->dot.seq;
     }
     checker->history.events[event].is_shown = true;
-    if (!history_has_payload(&checker->history.events[event], payload, size))
+    if (!checker->history.events[event].is_addition &&
+        !history_has_payload(&checker->history.events[event], payload, size))
         checker_report(checker, INVARIANT_BYTES,
                        "n%u was asked to publish %zu bytes and returns an event with others\n  %s",
                        number + 1, size, checker_event_text(checker, event, text));

@@ -781,6 +781,7 @@ static void (*const judges[EXPECTATIONS])(struct bench *bench) = {
     [EXPECT_DELIVERIES] = judge_deliveries,
     [EXPECT_CONCURRENT] = judge_concurrent,
     [EXPECT_VALUES] = judge_values,
+    [EXPECT_SUM] = judge_values,
     [EXPECT_SAME_VALUES] = judge_same_values,
     [EXPECT_PRUNED] = judge_pruned,
     [EXPECT_MEMBER] = judge_member,

@@ -11,6 +11,7 @@
 struct reading {
     unsigned node;
     char *key;
+    bool is_sum;                /* key is a counter, and the only value is its sum. */
     struct script_text *values; /* The newest first; without deletes. */
     size_t count;
     size_t capacity;

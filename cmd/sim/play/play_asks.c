@@ -13,12 +13,14 @@
 /* ---- Values. ---- */
 
 /* The reading is the caller's. */
-static struct reading *read_at(struct play *play, unsigned line, unsigned node, const char *key)
+static struct reading *read_at(struct play *play, const struct statement *statement, unsigned node,
+                               const char *key)
 {
     struct reading *reading = reading_create(node, key);
 
+    reading->is_sum = statement->expectation == EXPECT_SUM;
     if (play_runs(play, node) && !play->failed)
-        play_require(play, line, play->stage->ops->read_values(play->stage, reading));
+        play_require(play, statement->line, play->stage->ops->read_values(play->stage, reading));
     else
         reading_fail(reading, "it does not run");
     if (reading->problem)
@@ -31,7 +33,7 @@ static void read_key(struct play *play, const struct statement *statement, const
 {
     for (unsigned i = 0; i < play->script->node_count; i++)
         if (play_is_at(play, statement, i))
-            journal_add_reading(play->stage->journal, read_at(play, statement->line, i, key));
+            journal_add_reading(play->stage->journal, read_at(play, statement, i, key));
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -72,7 +74,7 @@ static bool get(struct play *play, const struct statement *statement)
 {
     struct stage *stage = play->stage;
     unsigned node = node_set_first(&statement->nodes);
-    struct reading *reading = read_at(play, statement->line, node, statement->key);
+    struct reading *reading = read_at(play, statement, node, statement->key);
     bool is_over = play->failed || !play_runs(play, node) || play_now(play) >= play->asked.end_ms;
 
     play->is_refused = false;

@@ -222,6 +222,8 @@ static bool publish(struct play *play, const struct statement *statement, unsign
         .complete = statement->complete,
         .ttl_ms = statement->ttl_ms,
         .received_by = statement->received_by,
+        .adds = statement->kind == STATEMENT_ADD,
+        .amount = statement->amount,
     };
 
     if (!play_is_at(play, statement, node))
@@ -241,7 +243,7 @@ static bool publish(struct play *play, const struct statement *statement, unsign
                             node);
         if (statement->text)
             text = play_fill(play, statement->text, statement->size, &statement->text_marks, node);
-        else if (!publication.deletes)
+        else if (!publication.deletes && !publication.adds)
             text = make_up(play, statement->size);
         publication.key = key.data;
         publication.data = text.data;
@@ -292,6 +294,7 @@ static const struct action {
     [STATEMENT_PUBLISH] = {publish, .notice = WRITES_NOTHING},
     [STATEMENT_PUT] = {publish, .notice = WRITES_NOTHING},
     [STATEMENT_DELETE] = {publish, .notice = WRITES_NOTHING},
+    [STATEMENT_ADD] = {publish, .notice = WRITES_NOTHING},
     [STATEMENT_RUN] = {play_run,
                        .notice = "the command is left out, because the node does not run"},
     [STATEMENT_KILL] = {kill_node},

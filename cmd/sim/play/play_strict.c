@@ -57,7 +57,11 @@ static bool needs_writes(const struct statement *check)
 
 static bool is_about(const struct statement *check, const struct statement *write)
 {
-    return check->expectation == EXPECT_VALUES ? can_write(write, check->key) : needs_writes(check);
+    if (check->expectation == EXPECT_SUM)
+        return write->kind == STATEMENT_ADD && can_write(write, check->key);
+    return check->expectation == EXPECT_VALUES
+               ? write->kind != STATEMENT_ADD && can_write(write, check->key)
+               : needs_writes(check);
 }
 
 /* Returns whether the check is about any write so far. */

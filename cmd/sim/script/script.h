@@ -46,6 +46,7 @@ enum statement_kind {
     STATEMENT_PUBLISH,
     STATEMENT_PUT,
     STATEMENT_DELETE,
+    STATEMENT_ADD,
     STATEMENT_GET,
     STATEMENT_LOAD,
     STATEMENT_PARTITION,
@@ -220,6 +221,7 @@ enum expectation {
     EXPECT_DELIVERIES,    /* The nodes together have shown `number` events. */
     EXPECT_CONCURRENT,    /* So many pairs of events are concurrent. */
     EXPECT_VALUES,        /* Each of the nodes shows these values of key. */
+    EXPECT_SUM,           /* Each of the nodes shows values[0] as the sum of the counter key. */
     EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
     EXPECT_PRUNED,        /* Each of the nodes has `number` events below its floor. */
     EXPECT_MEMBER,        /* Each of them knows the nodes in others in this state. */
@@ -343,6 +345,7 @@ struct statement {
     uint32_t drift_ppm;
     char *program; /* The path after `with`; "": this program; NULL: the same as before. */
 
+    int64_t amount;     /* Of an addition. */
     uint64_t condition; /* These four are as in struct gossip_publication. */
     uint64_t complete;
     uint64_t ttl_ms;

@@ -155,6 +155,7 @@ const struct script_row expectation_rows[EXPECTATIONS] = {
     [EXPECT_CONCURRENT] = {"concurrent", read_pairs, TRAIT_OF_WRITES},
     [EXPECT_VALUES] = {"values", reader_read_values,
                        TRAIT_OF_WRITES | TRAIT_EACH | TRAIT_OF_VALUES},
+    [EXPECT_SUM] = {"sum", reader_read_sum, TRAIT_OF_WRITES | TRAIT_EACH | TRAIT_OF_VALUES},
     [EXPECT_SAME_VALUES] = {"same-values", read_among,
                             TRAIT_OF_WRITES | TRAIT_AGREEMENT | TRAIT_OF_VALUES},
     [EXPECT_PRUNED] = {"pruned", read_count, TRAIT_OF_WRITES | TRAIT_EACH | TRAIT_OF_MEMBERS},

@@ -1,11 +1,13 @@
-/* Reads what scripts say about keys: put, delete, get, and expect values. */
+/* Reads what scripts say about keys: put, delete, add, get, and expect values or a sum. */
 #include "cmd/sim/script/script_reader.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
 #include "gossip/base/utf8.h"
 #include "gossip/values.h"
+#include "gossip/values/counter.h"
 
 static void need_key(struct script_reader *reader, struct statement *statement)
 {
@@ -20,10 +22,25 @@ static void need_key(struct script_reader *reader, struct statement *statement)
         most += statement->key_marks.items[i].most == MARK_NAME ? SCRIPT_NAME_MAX - SCRIPT_MARK_SIZE
                                                                 : 0;
     statement->key = key.data;
+    if (key.data && most > GOSSIP_COUNTER_KEY_MAX &&
+        (statement->kind == STATEMENT_ADD || statement->expectation == EXPECT_SUM))
+        reader_refuse(reader, token, "the key of a counter: at most %d bytes",
+                      GOSSIP_COUNTER_KEY_MAX);
     if (key.data && (most == 0 || most > GOSSIP_VALUE_KEY_MAX || strlen(key.data) != key.size ||
                      !utf8_is_valid(key.data, key.size)))
         reader_refuse(reader, token, "a key: 1 to %d bytes of UTF-8, without \\x00",
                       GOSSIP_VALUE_KEY_MAX);
+}
+
+static int64_t need_amount(struct script_reader *reader)
+{
+    const struct token *token = reader_take(reader);
+    int64_t amount = 0;
+
+    if (token->kind != TOKEN_WORD ||
+        !counter_read_total((const uint8_t *)token->start, token->length, &amount))
+        reader_refuse(reader, token, "a whole number, such as 3 or -1");
+    return amount;
 }
 
 /* A name can be given again; it means the last get that has it. */
@@ -48,7 +65,8 @@ static void need_read(struct script_reader *reader, struct statement *statement)
 /* Reads which values a write replaces, unless the line has said that already. */
 static bool take_replaced(struct script_reader *reader, struct statement *statement)
 {
-    if (!statement->key || statement->read > 0 || statement->condition != GOSSIP_ALWAYS)
+    if (!statement->key || statement->kind == STATEMENT_ADD || statement->read > 0 ||
+        statement->condition != GOSSIP_ALWAYS)
         return false;
     if (statement->kind == STATEMENT_PUT && reader_take_word(reader, "if-absent")) {
         statement->condition = GOSSIP_IF_ABSENT;
@@ -66,6 +84,7 @@ void reader_read_terms(struct script_reader *reader, struct statement *statement
 {
     static const char *const terms[] = {
         [STATEMENT_PUBLISH] = "received-by N",
+        [STATEMENT_ADD] = "received-by N",
         [STATEMENT_PUT] = "after READ, if-match READ, if-absent, ttl TIME, received-by N",
         [STATEMENT_DELETE] = "after READ, if-match READ, received-by N"};
 
@@ -99,6 +118,8 @@ void reader_read_write(struct script_reader *reader, struct statement *statement
 
         statement->text = value.data;
         statement->size = value.size;
+    } else if (statement->kind == STATEMENT_ADD) {
+        statement->amount = need_amount(reader);
     }
     reader_read_terms(reader, statement);
 }
@@ -117,6 +138,17 @@ void reader_read_get(struct script_reader *reader, struct statement *statement)
     token = reader_take(reader);
     if (reader_check_name(reader, token, "a read"))
         statement->name = room_copy(token->start, token->length);
+}
+
+void reader_read_sum(struct script_reader *reader, struct statement *statement)
+{
+    char *sum;
+
+    reader_need_subject(reader, statement);
+    need_key(reader, statement);
+    sum = room_print("%" PRId64, need_amount(reader));
+    statement->values = room_new(sizeof(*statement->values));
+    statement->values[statement->value_count++] = (struct script_text){sum, strlen(sum)};
 }
 
 void reader_read_values(struct script_reader *reader, struct statement *statement)

@@ -204,6 +204,7 @@ void reader_try_settings(struct script_reader *reader); /* Fails if a node would
 void reader_read_get(struct script_reader *reader, struct statement *statement);
 void reader_read_values(struct script_reader *reader,
                         struct statement *statement); /* expect values */
+void reader_read_sum(struct script_reader *reader, struct statement *statement);
 void reader_read_program(struct script_reader *reader, struct statement *statement);
 void reader_read_run(struct script_reader *reader, struct statement *statement);
 void reader_read_output(struct script_reader *reader,

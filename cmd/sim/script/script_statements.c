@@ -691,6 +691,7 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_PUBLISH] = {"publish", read_publish, TRAIT_WRITES, .fits = UP},
     [STATEMENT_PUT] = {"put", reader_read_write, TRAIT_WRITES, .fits = UP},
     [STATEMENT_DELETE] = {"delete", reader_read_write, TRAIT_WRITES, .fits = UP},
+    [STATEMENT_ADD] = {"add", reader_read_write, TRAIT_WRITES, .fits = UP},
     [STATEMENT_LOAD] = {"load", read_load, TRAIT_ONCE},
     [STATEMENT_RUN] = {"run", reader_read_run, .needs = ABILITY_COMMANDS, .fits = UP},
     [STATEMENT_GET] = {"get", reader_read_get, TRAIT_ASKS | TRAIT_ONCE, .fits = UP},

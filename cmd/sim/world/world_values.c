@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "gossip/library/reads/census.h"
 #include "gossip/library/service.h"
 
 /* A node that was told something since its last run has not saved it, so the checker cannot know
@@ -84,6 +85,71 @@ char *world_cursor(struct world *world, unsigned number)
         return cursor;
     free(cursor);
     return NULL;
+}
+
+bool world_read_sum(struct world *world, unsigned number, const char *key, int64_t *ret_sum,
+                    int *ret_error)
+{
+    const struct gossip_query query = {.size = sizeof(query), .key = key, .partial = true};
+    struct world_node *node = &world->nodes[number];
+    int error;
+
+    if (!world_can_read(node))
+        return false;
+    *ret_sum = 0;
+    *ret_error = error = gossip_sum(node->gossip, &query, ret_sum, nullptr);
+    if (error == GOSSIP_ERR_STALE || error == GOSSIP_ERR_FOREIGN || error == GOSSIP_ERR_LIMIT ||
+        error == GOSSIP_ERR_INVALID)
+        error = GOSSIP_OK;
+    /* A script may put any key below a counter, and add any amount. */
+    if (error >= 0 && world_checker_of(node) != NULL &&
+        (*ret_error >= 0 || *ret_error == GOSSIP_ERR_STALE))
+        checker_read_sum(world->checker, number, key, *ret_error, *ret_sum);
+    return world_end_read(node, error);
+}
+
+/* Counts the keys, those with several values, and those with one beside a delete. */
+static int count_listed(struct gossip *gossip, uint64_t conflicts, uint64_t counts[3])
+{
+    struct gossip_listing_query query = {
+        .size = sizeof(query), .conflicts = conflicts, .partial = true};
+    struct gossip_listed listed = {.size = sizeof(listed)};
+    struct gossip_listing *listing = nullptr;
+    int found;
+
+    query.with_values = conflicts == 0; /* So that it takes none of the short cuts of the census. */
+    found = gossip_listing_open(gossip, &query, &listing);
+    while (listing != nullptr &&
+           ((found = gossip_listing_next(listing, &listed)) > 0 || found == GOSSIP_ERR_INDEXING)) {
+        counts[0] += found > 0;
+        counts[1] += found > 0 && listed.count > 1;
+        counts[2] += found > 0 && listed.conflict == GOSSIP_CONFLICT_DELETE;
+    }
+    gossip_listing_close(listing);
+    return found;
+}
+
+void world_check_census(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+    const struct census_count *count;
+    uint64_t all[3] = {};
+    uint64_t known[3] = {};
+    int error;
+
+    if (!world_can_read(node) || node->gossip->is_saving || world_checker_of(node) == NULL)
+        return;
+    error = count_listed(node->gossip, 0, all);
+    while (error >= 0 && !census_is_current(node->gossip))
+        error = census_work(node->gossip);
+    if (error >= 0)
+        error = count_listed(node->gossip, GOSSIP_CONFLICT_ANY, known);
+    count = error < 0 ? nullptr : census_last(node->gossip);
+    if (count != nullptr && (count->keys != all[0] || count->conflicts != all[1] ||
+                             known[1] != all[1] || known[2] != all[2]))
+        checker_report(world->checker, INVARIANT_VALUES,
+                       "n%u counts or lists other keys or conflicts than it has", number + 1);
+    world_end_read(node, error);
 }
 
 void world_read_all(struct world *world)

@@ -147,7 +147,7 @@ static enum exit_code request_batch(struct batcher *batcher, struct text *ret_an
         struct batch_row row = batcher->items[i].row;
 
         /* While nobody else writes the key, this condition does what a context alone would do. */
-        if (row.context)
+        if (row.context && !batcher->items[i].is_beside)
             row.condition = GOSSIP_IF_UNCHANGED;
         has_only_puts = has_only_puts && is_plain_put(&row);
         batch_add_row(&body, &row);
@@ -224,7 +224,8 @@ enum exit_code batcher_send(struct batcher *batcher, const struct batch_row *row
                            : code;
 }
 
-enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag)
+static enum exit_code add(struct batcher *batcher, const struct batch_row *row, uint64_t tag,
+                          bool is_beside)
 {
     size_t bytes = strlen(row->key) + row->size + (row->context ? strlen(row->context) : 0);
     enum exit_code code = EXIT_OK;
@@ -235,10 +236,30 @@ enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row,
         code = batcher_flush(batcher);
     if (code != EXIT_OK)
         return code;
-    *ROOM_ADD(batcher->items, batcher->count, batcher->capacity) = (struct batcher_item){*row, tag};
+    *ROOM_ADD(batcher->items, batcher->count, batcher->capacity) =
+        (struct batcher_item){*row, tag, is_beside};
     batcher->bytes += bytes;
     /* A node goes on after a forbidden key, so a key that may be one must end its batch. */
     return shared_prefix_note(&batcher->prefix, row->key) ? batcher_flush(batcher) : EXIT_OK;
+}
+
+enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag)
+{
+    return add(batcher, row, tag, false);
+}
+
+enum exit_code batcher_add_conflict(struct batcher *batcher, const struct json_values *values,
+                                    const char *context, uint64_t tag)
+{
+    enum exit_code code = EXIT_OK;
+
+    for (size_t i = values->count; code == EXIT_OK && i-- > 0;) {
+        struct batch_row put = batcher_row_of(values, i);
+
+        put.context = context;
+        code = add(batcher, &put, tag, true);
+    }
+    return code;
 }
 
 void batcher_clear(struct batcher *batcher)

@@ -30,6 +30,7 @@ struct batch_row batcher_row_of(const struct json_values *values, size_t index);
 struct batcher_item {
     struct batch_row row;
     uint64_t tag;
+    bool is_beside; /* Another row has its key and its context. */
 };
 
 /* The result of a row that has not failed. */
@@ -66,6 +67,11 @@ struct batcher {
 /* Adds a row, and may send it. What it points to must live until the next batcher_flush(). A row
  * with a context and no condition may be written after later rows. */
 enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag);
+
+/* The same for several values of a key, the newest first. They replace what context names, and
+ * stay side by side. Each has a result of its own. */
+enum exit_code batcher_add_conflict(struct batcher *batcher, const struct json_values *values,
+                                    const char *context, uint64_t tag);
 
 /* Sends the rows that wait. */
 [[nodiscard]] enum exit_code batcher_flush(struct batcher *batcher);

@@ -87,13 +87,52 @@ enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed
     return code == EXIT_OK && lines.is_unreadable ? complain_of_answer(directory) : code;
 }
 
+struct printing {
+    struct output output;
+    enum exit_code code;
+    bool has_printed;
+};
+
+static bool print_block(void *taker, const char *data, size_t size)
+{
+    struct printing *printing = taker;
+
+    printing->has_printed = printing->has_printed || size > 0;
+    printing->code = output_write(&printing->output, data, size);
+    return printing->code == EXIT_OK && !printing->output.closed;
+}
+
+enum exit_code keyed_ask_and_print(struct ask question, const char *directory,
+                                   bool *ret_has_printed)
+{
+    struct printing printing = {};
+    enum exit_code code;
+
+    question.take = print_block;
+    question.taker = &printing;
+    code = ask(&question, directory);
+    *ret_has_printed = printing.has_printed;
+    return code != EXIT_OK ? code : printing.code;
+}
+
+void keyed_read_once(struct command_line *line, void *field)
+{
+    if (!*line->value || strlen(line->value) > GOSSIP_ONCE_MAX)
+        command_line_refuse(line, "--once takes an ID of 1 to %d bytes", GOSSIP_ONCE_MAX);
+    option_read_text(line, field);
+}
+
 enum exit_code keyed_complain_of_none(const char *key)
 {
     struct text name = {0};
 
     text_add_quoted(&name, key);
-    complain("%s has no value at this node; `gossip keys` lists the keys that have one",
-             name.failed ? "the key" : name.data);
+    if (key[strlen(key) - 1] == '/' && !name.failed)
+        complain("%s has no value at this node; `gossip keys --values %s` shows what lies below it",
+                 name.data, name.data);
+    else
+        complain("%s has no value at this node; `gossip keys` lists the keys that have one",
+                 name.failed ? "the key" : name.data);
     text_clear(&name);
     return EXIT_NO;
 }

@@ -19,6 +19,9 @@
 /* Reads an option whose value is the start of a key. */
 option_reader keyed_read_prefix;
 
+/* Reads --once. */
+option_reader keyed_read_once;
+
 /* Check a key, or the start of one. If it is not valid, they set line->ended and return false. */
 bool keyed_check(struct command_line *line, const char *key);
 bool keyed_check_prefix(struct command_line *line, const char *prefix);
@@ -33,6 +36,10 @@ enum exit_code keyed_get(struct ask question, const char *directory, const char 
 typedef bool keyed_line_taker(void *taker, const char *line, size_t size);
 enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
                                void *taker);
+
+/* Like ask(), and tells whether the answer had any bytes. */
+enum exit_code keyed_ask_and_print(struct ask question, const char *directory,
+                                   bool *ret_has_printed);
 
 /* Says that key has no value. Returns EXIT_NO. */
 enum exit_code keyed_complain_of_none(const char *key);

@@ -9,15 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
-#include <sys/ioctl.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/args/service.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/now.h"
+#include "cmd/base/output.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/text.h"
 #include "cmd/client/client.h"
@@ -107,13 +106,12 @@ static bool confirm_next(struct watch *watch)
 /* Confirms the events whose lines have left the pipe. Lines of other writers only delay that. */
 static void confirm_taken(struct watch *watch)
 {
-    int unread;
+    size_t unread = watch->follows_pipe ? output_unread() : SIZE_MAX;
 
-    if (!watch->follows_pipe || ioctl(STDOUT_FILENO, FIONREAD, &unread) < 0)
+    if (unread == SIZE_MAX)
         return;
     while (watch->unconfirmed_count > 0 &&
-           strtoull(watch->unconfirmed.data + watch->unconfirmed_start, nullptr, 10) +
-                   (uint64_t)unread <=
+           strtoull(watch->unconfirmed.data + watch->unconfirmed_start, nullptr, 10) + unread <=
                watch->printed)
         confirm_next(watch);
     if (watch->confirmed.failed)
@@ -500,7 +498,7 @@ static void take_block(struct watch *watch, const char *block, size_t size)
     watch->line.size -= whole;
     memmove(watch->line.data, watch->line.data + whole, watch->line.size);
     watch->has_shown = true;
-    watch->has_place = watch->has_place || count > 0;
+    watch->has_place = watch->has_place || count > 0 || watch->was_complete;
     if (watch->left != ALL)
         watch->left -= count < watch->left ? count : watch->left;
     if (save_timeout_ms(watch) == 0)
@@ -542,6 +540,7 @@ static enum exit_code follow(struct watch *watch)
     bool is_long = after && strlen(after) > CLIENT_ARGUMENT_MAX;
     /* Who only looks at the events is told of a loss, and looks on. */
     bool is_owed = !watch->accepts_loss && (watch->file || watch->after || watch->program.words);
+    bool is_strict = watch->is_strict || (is_owed && watch->has_place);
     char number[24];
     struct text target = {0};
     struct http_head head;
@@ -555,9 +554,8 @@ static enum exit_code follow(struct watch *watch)
         client_add_argument(&target, "all", "1");
     if (watch->shows_former || watch->is_short)
         client_add_argument(&target, watch->shows_former ? "former" : "short", "1");
-    client_add_argument(&target, "strict",
-                        watch->is_strict || (is_owed && watch->has_place) ? "1" : "0");
-    if (is_owed || watch->file)
+    client_add_argument(&target, "strict", is_strict ? "1" : "0");
+    if (!is_strict && (is_owed || watch->file))
         client_add_argument(&target, "passed", "1");
     if (watch->key)
         client_add_argument(&target, "key", watch->key);
@@ -584,6 +582,9 @@ static enum exit_code follow(struct watch *watch)
         } else if (count == 0 && head.status != 200) {
             refuse(watch, &head);
         } else if (count == 0) {
+            /* A new node may still take a floor, which then is where its events begin. */
+            watch->was_complete = head.is_complete;
+            watch->has_place = watch->has_place || (head.is_complete && !*head.notice);
             if (*head.notice)
                 complain("%s", head.notice);
             while (!watch->ended && (count = client_body(&watch->client, block, BLOCK_SIZE)) > 0) {
@@ -742,12 +743,11 @@ static enum exit_code run_watch(struct watch *watch)
 static enum exit_code open_watch(struct watch *watch)
 {
     const char *path = watch->directory.path;
-    struct stat output;
     enum exit_code code;
     sigset_t signals;
 
-    watch->follows_pipe = watch->file && !watch->confirms && !watch->program.words &&
-                          fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode);
+    watch->follows_pipe =
+        watch->file && !watch->confirms && !watch->program.words && output_is_pipe();
     signals_to_end(&signals);
     if (sigprocmask(SIG_BLOCK, &signals, &watch->program.mask) == 0)
         watch->signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);

@@ -55,6 +55,7 @@ struct watch {
     bool is_unsaved;
     uint64_t saved_ms;
     bool has_place;    /* The reader has had a cursor, so the next event is owed to it. */
+    bool was_complete; /* The node had its values when this connection began. */
     bool has_shown;    /* Since the last connection ended. */
     bool is_overtaken; /* The node has taken a floor. The next connection says what is missing. */
     bool has_missed_change;

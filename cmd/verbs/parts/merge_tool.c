@@ -20,7 +20,7 @@ enum {
 };
 
 struct merge {
-    const struct merge_tool *tool;
+    struct merge_tool *tool;
     char *place;
     char **arguments; /* Owns the paths of the files. */
     struct text script;
@@ -31,7 +31,7 @@ struct merge {
 
 static enum exit_code complain_of_memory(void)
 {
-    complain("resolve: no memory to merge with; free some and try again");
+    complain("no memory to run the command with; free some and try again");
     return EXIT_MEMORY;
 }
 
@@ -163,12 +163,13 @@ static enum exit_code run_tool(const struct merge *merge)
     }
     if (ended < 0)
         return complain_of_system("cannot wait for", "the command", "nothing was written");
+    merge->tool->is_interrupted = is_interrupted;
     if (is_interrupted)
-        complain("resolve: interrupted; nothing was written");
+        complain("%s: interrupted; nothing was written", merge->tool->verb);
     else if (child_code(status) != 0)
-        complain("resolve: the command ended with exit code %d; nothing was written; try another, "
-                 "or merge by hand with --edit",
-                 child_code(status));
+        complain("%s: the command ended with exit code %d; nothing was written%s",
+                 merge->tool->verb, child_code(status),
+                 merge->tool->is_editor ? "" : "; try another, or merge by hand with --edit");
     else
         return EXIT_OK;
     return EXIT_NO;
@@ -179,7 +180,7 @@ static enum exit_code read_result(const struct merge *merge, struct text *ret_me
     const char *first = merge->arguments[FIRST_FILE];
     struct stat status;
     bool is_saved = first && stat(first, &status) == 0 && status.st_mtime != UNSAVED_SECONDS;
-    enum exit_code code = input_read("resolve", merge->printed.data, ret_merged);
+    enum exit_code code = input_read(merge->tool->verb, merge->printed.data, ret_merged);
 
     if (code != EXIT_OK)
         return code;
@@ -189,22 +190,23 @@ static enum exit_code read_result(const struct merge *merge, struct text *ret_me
         return EXIT_NO;
     }
     if (is_saved)
-        code = input_read("resolve", first, ret_merged);
+        code = input_read(merge->tool->verb, first, ret_merged);
     if (code != EXIT_OK || ret_merged->size > 0)
         return code;
     if (is_saved) {
-        complain("resolve: the first file has become empty; nothing was written; for an empty "
-                 "value, use `gossip put KEY ''`");
+        complain("%s: the first file has become empty; nothing was written; for an empty "
+                 "value, use `gossip put KEY ''`",
+                 merge->tool->verb);
         return EXIT_NO;
     }
-    complain("resolve: %s; nothing was written",
+    complain("%s: %s; nothing was written", merge->tool->verb,
              merge->tool->is_editor
-                 ? "the first file, which is to hold the merged value, was not saved"
+                 ? "the first file, which is to hold the new value, was not saved"
                  : "the command neither printed a value nor saved the first file");
     return EXIT_NO;
 }
 
-enum exit_code merge_tool_run(const struct merge_tool *tool, const struct json_value *values,
+enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *values,
                               size_t count, struct text *ret_merged)
 {
     char **arguments = calloc(FIRST_FILE + count + 1, sizeof(*arguments));
@@ -216,7 +218,7 @@ enum exit_code merge_tool_run(const struct merge_tool *tool, const struct json_v
     child_signals(&merge.signals);
     sigaddset(&merge.signals, SIGQUIT);
     sigprocmask(SIG_BLOCK, &merge.signals, &merge.before);
-    code = child_make_place("resolve", "gossip-resolve", &merge.place);
+    code = child_make_place(tool->verb, "gossip-resolve", &merge.place);
     if (code == EXIT_OK)
         code = prepare(&merge, values, count);
     if (code == EXIT_OK)

@@ -226,42 +226,41 @@ static int read_past(struct undo *undo)
     return result < 0 ? result : has_concurrent;
 }
 
-/* Whether the key has just this value now, or none if its count is 0. Returns 1 or 0. */
-static int is_same_now(struct undo *undo, const struct gossip_value *old)
+/* Shows the next value that the key has now. Returns 1 or 0. */
+static int next_now(struct undo *undo, struct gossip_value *ret_value)
 {
-    struct gossip_value now = {.size = sizeof(now)};
     int found;
 
-    values_rewind(undo->now);
     do
-        found = gossip_values_next(undo->now, &now);
-    while (found > 0 && now.data == NULL);
-    if (found <= 0)
-        return found < 0 ? found : old->count == 0;
-    return now.count == 1 && old->count == 1 && now.ttl_ms == 0 &&
-           now.data_size == old->data_size && memcmp(now.data, old->data, old->data_size) == 0;
+        found = gossip_values_next(undo->now, ret_value);
+    while (found > 0 && ret_value->data == NULL);
+    return found;
 }
 
 /* Returns the verdict for a key whose values all come from the range. */
 static int judge_old(struct undo *undo)
 {
     struct gossip_value old = {.size = sizeof(old)};
-    int result = values_go_to(undo->old, undo->key, 0);
+    struct gossip_value now = old;
+    int found = values_go_to(undo->old, undo->key, 0);
+    bool is_same = values_count(undo->old) == values_count(undo->now);
 
-    if (result >= 0)
-        result = gossip_values_next(undo->old, &old);
-    if (result < 0)
-        return result;
-    if (old.count > 1)
-        return UNDO_CONFLICT;
-    if (old.ttl_ms > 0)
-        return UNDO_EXPIRING;
+    values_rewind(undo->now);
+    while (found >= 0 && (found = gossip_values_next(undo->old, &old)) > 0) {
+        if (old.ttl_ms > 0)
+            return UNDO_EXPIRING;
+        if (is_same && (found = next_now(undo, &now)) > 0)
+            is_same = now.ttl_ms == 0 && now.data_size == old.data_size &&
+                      memcmp(now.data, old.data, old.data_size) == 0;
+    }
+    if (found < 0)
+        return found;
     if (old.count == 0 && undo_may_lack(undo))
         return UNDO_UNKNOWN;
-    result = is_same_now(undo, &old);
-    if (result != 0)
-        return result < 0 ? result : UNDO_SAME;
-    return old.count > 0 ? UNDO_PUT : UNDO_DELETE;
+    if (is_same)
+        return UNDO_SAME;
+    /* The last put of a conflict must name all others. */
+    return old.count > GOSSIP_BESIDE_MAX ? UNDO_CONFLICT : old.count > 0 ? UNDO_PUT : UNDO_DELETE;
 }
 
 /* Returns the verdict for a key to which another write has done the same as the range. If a write

@@ -30,7 +30,7 @@ enum undo_obstacle {
 };
 
 enum undo_verdict {
-    UNDO_PUT,
+    UNDO_PUT, /* Several old values are put side by side, as a conflict. */
     UNDO_DELETE,
 
     /* There is nothing to do. */
@@ -40,7 +40,7 @@ enum undo_verdict {
     /* A person must decide. */
     UNDO_CHANGED,  /* A write from outside the range stands beside them, or is concurrent. */
     UNDO_HIDDEN,   /* A fork may hide the old value. */
-    UNDO_CONFLICT, /* There were several old values. */
+    UNDO_CONFLICT, /* There were more old values than one node can write side by side. */
     UNDO_EXPIRING, /* The old value has a ttl, which may be over by now. */
     UNDO_UNKNOWN,  /* No old value is here, but our floor may lack it. */
     UNDO_VERDICTS,

@@ -10,7 +10,7 @@
 static bool is_plain_put(const struct publish_terms *terms)
 {
     return terms != NULL && terms->key[0] != '\0' && !terms->deletes && !terms->has_seen &&
-           !terms->has_context && !terms->is_conditional;
+           !terms->has_context && !terms->is_conditional && !terms->adds;
 }
 
 int waiting_puts_note(struct gossip *gossip, struct publication *publication)
@@ -56,10 +56,11 @@ int waiting_puts_note_all(struct gossip *gossip)
 bool waiting_puts_need_index(struct gossip *gossip, const struct publication *publication)
 {
     struct gossip_node *node = gossip->node;
+    const struct publish_terms *terms = publication->terms;
 
     /* The put itself meets any other error again, and reports it. */
-    return publication->terms != NULL && publication->terms->held != NULL &&
-           seen_has_news(node, publication->terms->held) &&
+    return terms != NULL &&
+           (terms->adds || (terms->held != NULL && seen_has_news(node, terms->held))) &&
            key_index_prepare(node) == GOSSIP_ERR_INDEXING && indexing_has_work(gossip);
 }
 

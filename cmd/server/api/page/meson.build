@@ -4,7 +4,7 @@ foreach name, parts : {
   'live_html': files('live.html'),
   'live_icon': files('icon.svg'),
   'live_style': diagram_style + files('live.css'),
-  'live_script': diagram_scripts + files('timeline.js', 'panels.js', 'live.js'),
+  'live_script': diagram_scripts + files('timeline.js', 'panels.js', 'browser.js', 'live.js'),
 }
   live_page += custom_target(name + '.c', output: name + '.c', input: parts, capture: true,
     command: [embed_page, name, '@INPUT@'])

@@ -62,6 +62,8 @@ function showRates(answer) {
     ['events written', `${rateText(rates.published)}/s`],
     ['events received', `${rateText(rates.delivered)}/s`],
     ['events kept', count(kept)],
+    ['keys', answer.keys === null ? '–' : count(answer.keys)],
+    ['in conflict', answer.conflicts === null ? '–' : count(answer.conflicts), answer.conflicts > 0 ? 'unsure' : ''],
     ['commits', `${rateText(rates.commits)}/s`],
     ['network in', `${rateText(rates.bytes_received / 1000)} kB/s`],
     ['network out', `${rateText(rates.bytes_sent / 1000)} kB/s`],

@@ -1,0 +1,247 @@
+#include "cmd/verbs/parts/resolve_prefix.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+#include "cmd/base/json_writer.h"
+#include "cmd/base/output.h"
+#include "cmd/base/ticker.h"
+#include "cmd/verbs/common/preview.h"
+#include "cmd/verbs/common/undo_hint.h"
+
+/* A page ends early if its values take more. */
+static constexpr size_t PAGE_BYTES = 16 << 20;
+/* If a command fails for so many keys before its first success, the fault is its own. */
+static constexpr uint64_t FIRST_FAILURES_MAX = 10;
+
+struct conflict {
+    struct json_values values;
+    struct text merged;
+};
+
+struct settling {
+    struct merging *merging;
+    struct ask listing;
+    struct batcher batcher;
+    struct undo_hint hint;
+    char after[GOSSIP_VALUE_KEY_MAX + 1];
+    struct conflict *page;
+    size_t count;
+    size_t capacity;
+    size_t bytes;
+    bool has_failed_to_write;
+
+    uint64_t total; /* When it began. */
+    uint64_t keys;
+    uint64_t merged;
+    uint64_t skipped; /* They have a put beside a delete. */
+    uint64_t failed;
+};
+
+static bool take_total(void *settling, const char *line, size_t)
+{
+    ((struct settling *)settling)->total = strtoull(line, nullptr, 10);
+    return true;
+}
+
+static bool take_conflict(void *taker, const char *line, size_t size)
+{
+    struct settling *settling = taker;
+    struct conflict *conflict;
+
+    if (settling->bytes > PAGE_BYTES)
+        return true;
+    settling->bytes += size;
+    conflict = ROOM_ADD(settling->page, settling->count, settling->capacity);
+    *conflict = (struct conflict){};
+    return json_read_values(line, size, &conflict->values) && conflict->values.key &&
+           conflict->values.count > 0;
+}
+
+static enum exit_code take_result(void *hint, const struct batcher_result *result)
+{
+    undo_hint_note(hint, result->key, result->dot);
+    return EXIT_OK;
+}
+
+static enum exit_code show_plan(const struct settling *settling, const struct conflict *conflict,
+                                const char *action)
+{
+    struct json_value merged = {.data = (uint8_t *)conflict->merged.data,
+                                .size = conflict->merged.size};
+    bool is_put = strcmp(action, "put") == 0;
+    struct text text = {};
+
+    if (settling->merging->line->json) {
+        json_open(&text, nullptr);
+        json_put_string(&text, "key", conflict->values.key);
+        json_put_string(&text, "action", action);
+        json_put_read_values(&text, "now", &conflict->values);
+        if (is_put)
+            json_put_data(&text, merged.data ? merged.data : (const uint8_t *)"", merged.size);
+        json_close_line(&text);
+    } else {
+        preview_begin_line(&text, action, conflict->values.key);
+        preview_add_values(&text, &conflict->values, false);
+        text_add(&text, is_put ? " -> " : ", beside a delete");
+        if (is_put)
+            preview_add_values(&text, &(struct json_values){&merged, 1}, false);
+        text_add(&text, "\n");
+    }
+    return output_print(&text);
+}
+
+/* A listing has no ancestors, so for those the key is read again. */
+static enum exit_code merge(struct merging *merging, struct conflict *conflict)
+{
+    enum exit_code code = EXIT_OK;
+
+    if (merging->with_base) {
+        struct json_values listed = conflict->values;
+
+        conflict->values = (struct json_values){};
+        merging->tool.key = listed.key;
+        code = merging_read(merging, &conflict->values);
+        json_values_clear(&listed);
+    }
+    merging->tool.key = conflict->values.key;
+    if (code != EXIT_OK || conflict->values.count < 2 || conflict->values.has_delete)
+        return code;
+    return merging_run(merging, &conflict->values, &conflict->merged);
+}
+
+static enum exit_code note_failure(struct settling *settling, const char *key)
+{
+    struct text name = {};
+
+    text_add_quoted(&name, key);
+    complain("resolve: %s stays in conflict", room_text(&name));
+    text_clear(&name);
+    return ++settling->failed >= FIRST_FAILURES_MAX && settling->merged == 0 ? EXIT_NO : EXIT_OK;
+}
+
+static enum exit_code settle(struct settling *settling, struct conflict *conflict)
+{
+    struct merging *merging = settling->merging;
+    const struct json_values *values = &conflict->values;
+    enum exit_code code;
+
+    memcpy(settling->after, values->key, strnlen(values->key, GOSSIP_VALUE_KEY_MAX) + 1);
+    ticker_count("keys", settling->keys++, settling->total);
+    code = merge(merging, conflict);
+    if (code == EXIT_NO && !merging->tool.is_interrupted)
+        return note_failure(settling, settling->after);
+    if (code != EXIT_OK)
+        return code;
+    if (values->count < 2 || values->has_delete) {
+        settling->skipped += values->has_delete;
+        return merging->only_checks && values->has_delete ? show_plan(settling, conflict, "skip")
+                                                          : EXIT_OK;
+    }
+    settling->merged++;
+    if (merging->only_checks)
+        return show_plan(settling, conflict, "put");
+    code = batcher_add(&settling->batcher,
+                       &(struct batch_row){.key = values->key,
+                                           .data = room_text(&conflict->merged),
+                                           .size = conflict->merged.size,
+                                           .ttl_ms = merging_ttl_ms(values),
+                                           .context = values->context},
+                       0);
+    /* A person's work does not wait for a full batch. */
+    if (code == EXIT_OK && merging->tool.is_editor)
+        code = batcher_flush(&settling->batcher);
+    if (code != EXIT_OK && merging->tool.is_editor)
+        merging_show_work(merging, &conflict->merged);
+    settling->has_failed_to_write = code != EXIT_OK;
+    return code;
+}
+
+static enum exit_code settle_page(struct settling *settling)
+{
+    struct ask listing = settling->listing;
+    enum exit_code flushed = EXIT_OK;
+    enum exit_code code;
+
+    ask_add(&listing, "after", settling->after);
+    ask_add_number(&listing, "values", 1);
+    ask_add_number(&listing, "limit", BATCHER_ROWS_MAX);
+    settling->count = settling->bytes = 0;
+    code = keyed_ask_lines(listing, settling->batcher.directory, take_conflict, settling);
+    for (size_t i = 0; i < settling->count && code == EXIT_OK; i++)
+        code = settle(settling, &settling->page[i]);
+    if (!settling->has_failed_to_write)
+        flushed = batcher_flush(&settling->batcher);
+    for (size_t i = 0; i < settling->count; i++) {
+        json_values_clear(&settling->page[i].values);
+        text_clear(&settling->page[i].merged);
+    }
+    return code != EXIT_OK ? code : flushed;
+}
+
+static enum exit_code report(const struct settling *settling)
+{
+    const struct merging *merging = settling->merging;
+    uint64_t keys = settling->merged + settling->skipped + settling->failed;
+    struct text text = {};
+
+    if (settling->skipped > 0)
+        complain(
+            "resolve: a put beside a delete was left alone; to decide, put or delete that key");
+    if (merging->line->json) {
+        json_open(&text, nullptr);
+        json_put_number(&text, "keys", keys);
+        json_put_number(&text, "written", settling->batcher.written);
+        json_put_number(&text, "skipped", settling->skipped);
+        json_put_number(&text, "failed", settling->failed);
+        undo_hint_put(&settling->hint, &text);
+        json_close_line(&text);
+    } else {
+        text_print(
+            &text, "%" PRIu64 " key%s: %" PRIu64 " %s, %" PRIu64 " skipped, %" PRIu64 " failed\n",
+            keys, keys == 1 ? "" : "s",
+            merging->only_checks ? settling->merged : settling->batcher.written,
+            merging->only_checks ? "to write" : "written", settling->skipped, settling->failed);
+    }
+    return output_print(&text);
+}
+
+enum exit_code resolve_prefix(struct merging *merging, const char *prefix)
+{
+    const struct ask *reading = &merging->question;
+    struct settling settling = {
+        .merging = merging,
+        .listing = {"GET", "/v1/keys", .arguments = {{"prefix", prefix}, {"conflicts", "1"}},
+                    .retry_ms = reading->retry_ms, .has_limit = reading->has_limit,
+                    .wants_complete = true},
+        .batcher = {.directory = merging->line->directory,
+                    .question = {.retry_ms = reading->retry_ms,
+                                 .has_limit = reading->has_limit,
+                                 .writes = true,
+                                 .unsure = "more keys may be resolved: repeat the command"},
+                    .take = take_result,
+                    .taker = &settling.hint}};
+    struct ask counting;
+    enum exit_code code;
+    enum exit_code reported = EXIT_OK;
+
+    ask_add(&settling.listing, "kind", merging->only_equal ? "equal" : nullptr);
+    counting = settling.listing;
+    counting.plain = true;
+    ask_add(&counting, "count", "1");
+    if (!merging->tool.is_editor)
+        ticker_start("resolve");
+    code = keyed_ask_lines(counting, merging->line->directory, take_total, &settling);
+    for (bool goes_on = settling.total > 0; goes_on && code == EXIT_OK;
+         goes_on = settling.count == BATCHER_ROWS_MAX || settling.bytes > PAGE_BYTES)
+        code = settle_page(&settling);
+    ticker_stop();
+    if (code == EXIT_OK || settling.batcher.written > 0)
+        reported = report(&settling);
+    undo_hint_finish(&settling.hint, merging->line->directory);
+    batcher_clear(&settling.batcher);
+    free(settling.page);
+    return code != EXIT_OK ? code : settling.failed > 0 ? EXIT_NO : reported;
+}

@@ -1,0 +1,308 @@
+#include "gossip/library/reads/census.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/base/small_limits.h"
+#include "gossip/library/reads/reader.h"
+
+static constexpr size_t KEYS_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
+static constexpr size_t EVENTS_AT_ONCE = SHIPPED_OR_SMALL(32, 2);
+/* To follow an event costs about as much as to count so many keys. */
+static constexpr uint64_t EVENT_COST = 8;
+static constexpr uint64_t EVENTS_ALWAYS_FOLLOWED = 1024;
+/* Beyond this, a listing finds the conflicts by reading all keys. */
+static constexpr size_t CONFLICT_BYTES_MAX = SHIPPED_OR_SMALL(8 << 20, 128);
+
+struct census {
+    bool has_count;
+    struct census_count count;
+    uint64_t revision;            /* As of values_revision(), when the last pass began. */
+    struct gossip_values *before; /* Those that count is of; NULL if the next pass reads all. */
+
+    /* The pass that is under way. */
+    struct gossip_values *now; /* NULL: there is none. */
+    struct census_count so_far;
+    uint64_t followed; /* The last event that it has looked at. */
+    bool is_rough;     /* Pruning has made it read some keys as of a later moment. */
+
+    char **conflicts; /* Ascending. */
+    size_t conflict_count;
+    size_t conflict_capacity;
+    size_t conflict_bytes;
+    bool has_all_conflicts;
+};
+
+static void forget_conflicts(struct census *census)
+{
+    while (census->conflict_count > 0)
+        free(census->conflicts[--census->conflict_count]);
+    census->conflict_bytes = 0;
+    census->has_all_conflicts = false;
+}
+
+/* The next pass reads all keys. */
+static void lose_track(struct census *census)
+{
+    gossip_values_close(census->before);
+    gossip_values_close(census->now);
+    census->before = census->now = nullptr;
+}
+
+void census_destroy(struct census *census)
+{
+    if (census == nullptr)
+        return;
+    lose_track(census);
+    forget_conflicts(census);
+    free(census->conflicts);
+    free(census);
+}
+
+/* How many conflicts come before key. */
+static size_t place_of(const struct census *census, const char *key)
+{
+    size_t low = 0;
+
+    for (size_t high = census->conflict_count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+
+        if (strcmp(census->conflicts[middle], key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void add_conflict(struct census *census, size_t place, const char *key)
+{
+    char **items = array_reserve(census->conflicts, &census->conflict_capacity,
+                                 census->conflict_count + 1, sizeof(char *));
+    char *copy = nullptr;
+
+    census->conflicts = items != nullptr ? items : census->conflicts;
+    census->conflict_bytes += strlen(key) + 3 * sizeof(char *);
+    if (items == nullptr || census->conflict_bytes > CONFLICT_BYTES_MAX ||
+        (copy = malloc(strlen(key) + 1)) == nullptr) {
+        forget_conflicts(census);
+        return;
+    }
+    memmove(items + place + 1, items + place, (census->conflict_count++ - place) * sizeof(char *));
+    items[place] = memcpy(copy, key, strlen(key) + 1);
+}
+
+/* Counts the key at which census->now stands. */
+static void count_key(struct census *census)
+{
+    const char *key = values_rewind(census->now);
+    size_t count = values_count(census->now);
+    bool is_conflict = count > 1 || (count > 0 && values_have_delete(census->now));
+    size_t place = place_of(census, key);
+    bool is_known = place < census->conflict_count && strcmp(census->conflicts[place], key) == 0;
+
+    census->so_far.keys += count > 0;
+    census->so_far.conflicts += count > 1;
+    if (is_conflict && !is_known && census->has_all_conflicts) {
+        add_conflict(census, place, key);
+    } else if (is_known && !is_conflict) {
+        census->conflict_bytes -= strlen(key) + 3 * sizeof(char *);
+        free(census->conflicts[place]);
+        memmove(census->conflicts + place, census->conflicts + place + 1,
+                (--census->conflict_count - place) * sizeof(char *));
+    }
+}
+
+static int open_values(struct gossip *gossip, const char *after, struct gossip_values **ret_values)
+{
+    return gossip_values_open(gossip,
+                              &(struct gossip_query){.size = sizeof(struct gossip_query),
+                                                     .key = "",
+                                                     .match = GOSSIP_MATCH_PREFIX,
+                                                     .after = after,
+                                                     .partial = true},
+                              ret_values);
+}
+
+/* These two return 1 if they have more to do. */
+static int read_all(struct gossip *gossip, struct census *census)
+{
+    struct gossip_values *later;
+    int found = 1;
+
+    for (size_t i = 0; i < KEYS_AT_ONCE && found > 0; i++)
+        if ((found = values_step(census->now)) > 0 && (found = values_look(census->now, false)) > 0)
+            count_key(census);
+    /* A store that prunes fast would never let a pass end that began anew. */
+    if (found != GOSSIP_ERR_PRUNED ||
+        (found = open_values(gossip, values_rewind(census->now), &later)) < 0)
+        return found;
+    gossip_values_close(census->now);
+    census->now = later;
+    census->is_rough = true;
+    return 1;
+}
+
+/* The store cannot be asked while it shows events, so their keys are copied first. */
+struct written {
+    uint64_t until;
+    size_t count;
+    uint64_t deliveries[EVENTS_AT_ONCE];
+    char (*keys)[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: the event has none. */
+};
+
+static int note_written(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    struct written *written = context;
+    struct frame frame;
+
+    if (event->delivery > written->until)
+        return 1;
+    if (event->is_damaged || !frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    if (!frame_copy_key(&frame, written->keys[written->count]))
+        written->keys[written->count][0] = '\0';
+    written->deliveries[written->count++] = event->delivery;
+    return written->count == EVENTS_AT_ONCE;
+}
+
+/* A key that was written several times is counted at its last event. */
+static int count_again(struct census *census, const char *key, uint64_t delivery)
+{
+    int error = values_go_to(census->now, key, 0);
+
+    if (error < 0 || values_last_delivery(census->now) != delivery ||
+        (error = values_go_to(census->before, key, 0)) < 0)
+        return error;
+    census->so_far.keys -= values_count(census->before) > 0;
+    census->so_far.conflicts -= values_count(census->before) > 1;
+    count_key(census);
+    return GOSSIP_OK;
+}
+
+static int read_changes(struct gossip *gossip, struct census *census)
+{
+    struct gossip_node *node = gossip->node;
+    struct written written = {.until = census->so_far.delivery,
+                              .keys = malloc(EVENTS_AT_ONCE * sizeof(*written.keys))};
+    int error = written.keys == nullptr ? GOSSIP_ERR_NOMEM
+                : node->floor.marks.passed > census->count.delivery
+                    ? GOSSIP_ERR_PRUNED
+                    : events_follow(&node->contexts, census->followed, note_written, &written);
+
+    for (size_t i = 0; i < written.count && error >= 0; i++) {
+        if (written.keys[i][0] != '\0')
+            error = count_again(census, written.keys[i], written.deliveries[i]);
+        if (error >= 0)
+            census->followed = written.deliveries[i];
+    }
+    free(written.keys);
+    return error < 0 ? error : written.count == EVENTS_AT_ONCE;
+}
+
+static bool is_on_track(const struct gossip *gossip)
+{
+    return gossip->census != nullptr && gossip->census->before != nullptr &&
+           gossip->census->revision == values_revision(gossip);
+}
+
+bool census_is_current(const struct gossip *gossip)
+{
+    return is_on_track(gossip) && gossip->census->count.delivery == gossip->node->delivery;
+}
+
+bool census_is_near(const struct gossip *gossip)
+{
+    return is_on_track(gossip) &&
+           gossip->node->delivery - gossip->census->count.delivery <=
+               EVENTS_ALWAYS_FOLLOWED + gossip->census->count.keys / EVENT_COST;
+}
+
+/* During a save, the node counts events that its values do not show yet. */
+static int begin_pass(struct gossip *gossip, struct census *census)
+{
+    int error;
+
+    if (gossip->is_saving)
+        return GOSSIP_ERR_INDEXING;
+    if (!census_is_near(gossip))
+        lose_track(census);
+    error = open_values(gossip, nullptr, &census->now);
+    if (error < 0)
+        return error;
+    if (census->before == nullptr) {
+        forget_conflicts(census);
+        census->has_all_conflicts = true;
+    }
+    census->so_far = census->before == nullptr ? (struct census_count){} : census->count;
+    census->so_far.began_ms = handle_now_ms(gossip);
+    census->so_far.delivery = gossip->node->delivery;
+    census->followed = census->count.delivery;
+    census->revision = values_revision(gossip);
+    census->is_rough = false;
+    return GOSSIP_OK;
+}
+
+static void end_pass(struct census *census)
+{
+    gossip_values_close(census->before);
+    census->before = census->now;
+    census->now = nullptr;
+    census->count = census->so_far;
+    census->has_count = true;
+    if (census->is_rough)
+        lose_track(census);
+}
+
+int census_work(struct gossip *gossip)
+{
+    struct census *census = gossip->census;
+    int result = check_readable(gossip);
+
+    if (census == nullptr && (census = gossip->census = calloc(1, sizeof(*census))) == nullptr)
+        return GOSSIP_ERR_NOMEM;
+    if (result >= 0 && census_is_current(gossip))
+        return 0;
+    if (result >= 0 && census->before != nullptr && !is_on_track(gossip))
+        lose_track(census);
+    if (result >= 0 && census->now == nullptr)
+        result = begin_pass(gossip, census);
+    if (result >= 0)
+        result = (census->before == nullptr ? read_all : read_changes)(gossip, census);
+    if (result == 0)
+        end_pass(census);
+    if (result >= 0 || result == GOSSIP_ERR_INDEXING)
+        return result;
+    lose_track(census);
+    census->has_count = census->has_count && result == GOSSIP_ERR_PRUNED;
+    return result == GOSSIP_ERR_PRUNED ? 1 : result;
+}
+
+const struct census_count *census_last(const struct gossip *gossip)
+{
+    return gossip->census != nullptr && gossip->census->has_count ? &gossip->census->count
+                                                                  : nullptr;
+}
+
+uint64_t census_age_ms(struct gossip *gossip)
+{
+    return handle_now_ms(gossip) - gossip->census->count.began_ms;
+}
+
+bool census_has_conflicts(const struct gossip *gossip, uint64_t delivery)
+{
+    return is_on_track(gossip) && gossip->census->has_all_conflicts &&
+           gossip->census->count.delivery >= delivery;
+}
+
+const char *census_next_conflict(const struct gossip *gossip, const char *from, bool is_after)
+{
+    const struct census *census = gossip->census;
+    size_t place = place_of(census, from);
+
+    place +=
+        is_after && place < census->conflict_count && strcmp(census->conflicts[place], from) == 0;
+    return place < census->conflict_count ? census->conflicts[place] : nullptr;
+}
