@@ -29,7 +29,7 @@ explainer cause_of_eviction, cause_of_running_twice, cause_of_refused_tokens, ca
 /* For a warning: NULL if the node does not have it. */
 explainer cause_of_lost_directory, cause_of_hidden_writes, cause_of_clocks, cause_of_callers,
     cause_of_revocations, cause_of_budget, cause_of_holding_back, cause_of_missing_twin,
-    cause_of_epochs, cause_of_authors, cause_of_members;
+    cause_of_watchers, cause_of_epochs, cause_of_authors, cause_of_members;
 
 /* The whole sentence about the member that is set already: "shop is stuck: it lacks ...". NULL if
  * that is no reason for a warning. */

@@ -74,8 +74,13 @@ bool log_filter_shows(const struct log_filter *filter, const struct gossip_event
 
 bool log_filter_is_narrow(const struct log_filter *filter)
 {
-    return filter->since_ms > 0 || filter->authors || filter->is_keyed ||
-           filter->before.dot.seq != 0 || filter->after.dot.seq != 0 || filter->apart.dot.seq != 0;
+    return filter->is_keyed || log_filter_has_bounds(filter);
+}
+
+bool log_filter_has_bounds(const struct log_filter *filter)
+{
+    return filter->since_ms > 0 || filter->authors || filter->before.dot.seq != 0 ||
+           filter->after.dot.seq != 0 || filter->apart.dot.seq != 0;
 }
 
 void log_found_clear(struct log_found *found)

@@ -47,6 +47,7 @@ bool log_filter_is_of(const struct log_filter *filter, uint32_t author);
 
 /* Whether there is any condition besides `all`. */
 bool log_filter_is_narrow(const struct log_filter *filter);
+bool log_filter_has_bounds(const struct log_filter *filter); /* The same, apart from its prefix. */
 
 /* A stack of dots: the search finds the newest first, but the oldest is shown first. */
 struct log_found {

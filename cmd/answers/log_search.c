@@ -60,7 +60,9 @@ static int open_newest(struct log_search *search)
     int error = find_ends(search);
 
     if (error >= 0 && filter->is_keyed && search->kind == GOSSIP_LOG_EVENTS)
-        error = key_log_open(search->gossip, filter->prefix, KEYED_MAX, &search->keyed);
+        error = key_log_open(search->gossip, filter->prefix,
+                             log_filter_has_bounds(filter) ? 0 : search->limit, KEYED_MAX,
+                             &search->keyed);
     if (error < 0)
         return error;
     return log_tail_open(search->gossip, search->kind,
@@ -117,7 +119,8 @@ static int matches(struct log_search *search, const struct gossip_event *event)
 
     if (found == 0 || !filter->is_keyed)
         return found;
-    found = gossip_event_key(search->gossip, event->dot, key);
+    found = search->log ? host_log_key(search->log, key)
+                        : gossip_event_key(search->gossip, event->dot, key);
     return found <= 0 ? found : strncmp(key, filter->prefix, strlen(filter->prefix)) == 0;
 }
 
@@ -130,14 +133,19 @@ static void close_keyed(struct log_search *search)
 static int look_in_index(struct log_search *search)
 {
     int state = key_log_search(search->keyed, LOOK_AT_ONCE);
+    /* To collect that many from the end costs more than to pass the others from the start. */
+    bool reads_all =
+        state == KEY_LOG_TOO_MANY && search->limit == 0 && !log_filter_has_bounds(&search->filter);
 
-    if (state == KEY_LOG_GIVEN_UP)
+    if (state == KEY_LOG_GIVEN_UP || state == KEY_LOG_TOO_MANY)
         close_keyed(search);
-    if (state == KEY_LOG_FOUND) {
+    if (state == KEY_LOG_FOUND || reads_all) {
         log_tail_close(search->newest);
         search->newest = NULL;
         log_found_clear(&search->found);
     }
+    if (reads_all)
+        return gossip_log_open(search->gossip, search->kind, &search->log);
     return state < 0 ? state : GOSSIP_OK;
 }
 

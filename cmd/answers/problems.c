@@ -214,6 +214,7 @@ static const struct row rows[] = {
     {WARNING_BUDGET, "outruns-budget", .explain = cause_of_budget},
     {WARNING_HOLDING_BACK, "holds-back", .explain = cause_of_holding_back},
     {WARNING_TWIN, "no-twin", .explain = cause_of_missing_twin},
+    {WARNING_WATCHERS, "many-watchers", .explain = cause_of_watchers},
     {WARNING_EPOCHS, "many-epochs", .explain = cause_of_epochs},
     {WARNING_AUTHORS, "authors", .explain = cause_of_authors},
     {WARNING_MEMBERS, "many-members", .explain = cause_of_members},

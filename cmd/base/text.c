@@ -1,5 +1,6 @@
 #include "cmd/base/text.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -180,6 +181,31 @@ void text_add_escaped(struct text *text, const void *data, size_t size, enum tex
             text_add_bytes(text, bytes + i, length);
         }
     }
+}
+
+bool text_unescape(char *field, char *end, size_t *ret_size)
+{
+    static const char letters[] = "tnr\\";
+    char *first = memchr(field, '\\', (size_t)(end - field));
+    char *out = first ? first : end;
+
+    *end = '\0';
+    for (const char *at = out; at < end; at++) {
+        uint8_t byte = (uint8_t)*at;
+
+        if (byte == '\\' && at[1] && strchr(letters, at[1]))
+            byte = (uint8_t)"\t\n\r\\"[strchr(letters, *++at) - letters];
+        else if (byte == '\\' && end - at > 3 && at[1] == 'x' &&
+                 hex_read((char[]){(char)tolower((uint8_t)at[2]), (char)tolower((uint8_t)at[3])}, 1,
+                          &byte))
+            at += 3;
+        else if (*at == '\\')
+            return false;
+        *out++ = (char)byte;
+    }
+    *out = '\0';
+    *ret_size = (size_t)(out - field);
+    return true;
 }
 
 static bool is_printable(const char *word, size_t size)

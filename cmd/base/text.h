@@ -44,6 +44,9 @@ enum text_escape {
  * \n, \t, \r, \\ or \xNN. */
 void text_add_escaped(struct text *text, const void *data, size_t size, enum text_escape escape);
 
+/* The reverse, in place. It adds a zero byte. Returns false at an escape that is not known. */
+bool text_unescape(char *field, char *end, size_t *ret_size);
+
 /* Adds word so that a shell reads it as one word, and a terminal shows it safely. Control
  * characters need the quotes $'...' of POSIX.1-2024, bash and zsh. */
 void text_add_quoted(struct text *text, const char *word);

@@ -1,16 +1,36 @@
 #include "cmd/client/reconnect.h"
 
+#include "cmd/answers/json.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/now.h"
+#include "cmd/client/client.h"
 
 enum { TOKEN_PATIENCE_MS = 5000 };
 
-bool reconnect_outlasts(struct reconnect *reconnect, const char *path, int status)
+static void tell_reason(struct client *client, const char *path)
+{
+    struct text reason = {};
+    char body[1024];
+    size_t size = 0;
+
+    for (int count; size < sizeof(body) &&
+                    (count = client_body(client, body + size, sizeof(body) - size)) > 0;)
+        size += (size_t)count;
+    if (json_read_error(body, size, &reason) && !reason.failed)
+        complain("the node on %s is busy or stopping; this tries again; it says: %s", path,
+                 reason.data);
+    else
+        complain("the node on %s is busy or stopping; this tries again", path);
+    text_clear(&reason);
+}
+
+bool reconnect_outlasts(struct reconnect *reconnect, struct client *client, const char *path,
+                        int status)
 {
     if (status == 200)
         *reconnect = (struct reconnect){.has_begun = true};
     if (status == 503 && !reconnect->has_told)
-        complain("the node on %s is busy or stopping; this tries again", path);
+        tell_reason(client, path);
     reconnect->has_told |= status == 503;
     if (status != 401 || !reconnect->has_begun)
         return status == 503 || status == 504; /* The latter: it still lacks its values. */

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct client;
+
 /* Begins as zero, and lasts over all requests of a follower. */
 struct reconnect {
     bool has_begun;      /* The node has served a request. */
@@ -16,7 +18,8 @@ struct reconnect {
 };
 
 /* Call this with the status of each answer of the node on path. Returns whether to ask again after
- * a pause, instead of ending with that answer. */
-bool reconnect_outlasts(struct reconnect *reconnect, const char *path, int status);
+ * a pause, instead of ending with that answer. Only then it may read the body. */
+bool reconnect_outlasts(struct reconnect *reconnect, struct client *client, const char *path,
+                        int status);
 
 #endif

@@ -87,8 +87,8 @@ const struct command command_edit = {
             "with several values it opens all, and you save the first. Needs a running node.\n",
     .notes =
         "If somebody writes the key meanwhile, both values stay, and edit exits with 5. If it\n"
-        "cannot write, it prints what you have saved. The value keeps its ttl, and gets no\n"
-        "final newline that it did not have.\n",
+        "cannot write, it prints what you have saved, or names its file. The value keeps its ttl,\n"
+        "and gets no final newline that it did not have.\n",
     .json = "{\"dot\":\"n1:3\"}; with \"unchanged\":true if you have saved the same value",
     .options = options,
     .examples = "  gossip edit --dir n1 config/db\n",

@@ -137,6 +137,7 @@ static enum exit_code show_version(const struct command_line *line, struct ask q
     question.method = "GET";
     question.path = "/v1/history";
     ask_add(&question, "key", line->arguments[0]);
+    ask_add(&question, "event", event);
     code = keyed_ask_lines(question, line->directory, take_version, &search);
     version = search.found.items;
     if (code == EXIT_OK && version && version->data) {

@@ -124,7 +124,8 @@ const struct command command_keys = {
         "and fails if the list is long. Save the list in a file first, or use `gossip view`.\n",
     .json =
         "one object a line: key, count of its values, conflict if it has one, and with --values "
-        "what `get` has; or folder; or with --count only count",
+        "values, context and perhaps concurrent_delete, as `get` has; or folder; or with --count "
+        "only count",
     .options = keys_options,
     .examples = "  gossip keys --dir n1 cart/\n"
                 "  gossip keys --dir n1 --delimiter /\n"

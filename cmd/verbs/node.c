@@ -77,7 +77,7 @@ static int serve(struct gossip_server *server)
 {
     int error;
 
-    process_allow_descriptors(HTTP_DESCRIPTORS);
+    process_allow_descriptors(HTTP_DESCRIPTORS_WANTED);
     server->before_start = open_signals;
     server->is_command = true;
     error = server_start(server);

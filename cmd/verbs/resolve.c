@@ -81,6 +81,11 @@ static enum exit_code resolve(struct resolving *resolving, const struct json_val
     if (values->count == 1)
         return merging_tell_unchanged(merging, values->items,
                                       "is the only value; nothing to resolve");
+    if (merging->only_equal && values->has_delete) {
+        complain("resolve: a delete stands beside the values, so nothing was written; to decide, "
+                 "put or delete the key");
+        return EXIT_CONFLICT;
+    }
     if (merging->only_equal && !merging_repeats(values, values->items->data, values->items->size)) {
         complain(
             "resolve: the values differ, so nothing was written; use --newest, --with or --edit");
@@ -198,8 +203,10 @@ const struct command command_resolve = {
         "because another node may be resolving them too. It is still best to let only one node\n"
         "resolve.\n"
         "\n"
-        "With --prefix, it leaves a key alone that has a put beside a delete, and goes on after a\n"
-        "key for which COMMAND fails. `gossip undo` brings the conflicts back.\n"
+        "With --prefix, it skips a key that has a put beside a delete, is a total of a counter, "
+        "or\n"
+        "is written meanwhile. It goes on after a key for which COMMAND fails. `gossip undo`\n"
+        "brings the conflicts back, except those with a ttl.\n"
         "\n"
         "The files are in a private directory in TMPDIR, and are removed afterwards.\n",
     .json = "{\"dot\":\"n1:3\"}; with \"unchanged\":true if there was only one value; with "

@@ -263,7 +263,7 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
         row.context = condition == GOSSIP_IF_UNCHANGED ? old->context : NULL;
         row.condition = condition;
         if (!is_done)
-            code = old->count > 1 ? batcher_add_conflict(batcher, old, old->context, i)
+            code = old->count > 1 ? batcher_add_conflict(batcher, old, old->context, condition, i)
                                   : batcher_add(batcher, &row, i);
     }
     return code == EXIT_OK ? batcher_flush(batcher) : code;

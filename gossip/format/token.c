@@ -241,6 +241,37 @@ void token_clear(struct token *token)
     *token = (struct token){0};
 }
 
+int token_copy(const struct token *token, struct token *ret_copy)
+{
+    size_t size = (token->count + token->unseen_count) * sizeof(*token->entries);
+    struct token_entry *entries = malloc(size + 1);
+
+    if (entries == nullptr)
+        return GOSSIP_ERR_NOMEM;
+    if (size > 0)
+        memcpy(entries, token->entries, size);
+    *ret_copy = *token;
+    ret_copy->entries = entries;
+    return GOSSIP_OK;
+}
+
+static bool is_same_entry(const struct token_entry *a, const struct token_entry *b)
+{
+    return a->seq == b->seq && memcmp(a->id, b->id, TOKEN_ID_SIZE) == 0 &&
+           memcmp(a->head, b->head, TOKEN_HEAD_SIZE) == 0;
+}
+
+bool token_equals(const struct token *a, const struct token *b)
+{
+    bool is_equal = a->count == b->count && a->unseen_count == b->unseen_count &&
+                    is_same_entry(&a->base, &b->base) &&
+                    memcmp(a->hash, b->hash, TOKEN_HASH_SIZE) == 0;
+
+    for (size_t i = 0; is_equal && i < a->count + a->unseen_count; i++)
+        is_equal = is_same_entry(&a->entries[i], &b->entries[i]);
+    return is_equal;
+}
+
 const struct token_entry *token_find(const struct token *token, const uint8_t id[GOSSIP_ID_SIZE])
 {
     for (size_t low = 0, high = token->count; low < high;) {

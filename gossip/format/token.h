@@ -67,6 +67,9 @@ int token_decode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE], c
                  struct token *ret_token, enum token_fault *ret_fault);
 void token_clear(struct token *token);
 
+int token_copy(const struct token *token, struct token *ret_copy); /* NOMEM. */
+bool token_equals(const struct token *a, const struct token *b);
+
 /* Finds the entry of the author with this id in a cursor; NULL if there is none. */
 const struct token_entry *token_find(const struct token *token, const uint8_t id[GOSSIP_ID_SIZE]);
 

@@ -84,6 +84,14 @@ int gossip_log_open(struct gossip *gossip, enum gossip_log_kind kind, struct gos
     return GOSSIP_OK;
 }
 
+bool host_log_key(const struct gossip_log *log, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    struct frame frame;
+
+    return frame_read(log->shown.record.body, log->shown.record.body_size, &frame) &&
+           frame_copy_key(&frame, ret_key);
+}
+
 void gossip_log_close(struct gossip_log *log)
 {
     if (log == NULL)

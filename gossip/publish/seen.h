@@ -23,6 +23,9 @@ struct seen {
 
 void seen_clear(struct seen *seen);
 
+/* Frees node->last_seen. NULL is allowed. */
+void seen_forget(struct last_seen *last);
+
 /* Finds the events that terms name. NOT_FOUND (one is not here), INVALID (one of the context has
  * another key), INDEXING, DAMAGED, IO, NOMEM. */
 int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);

@@ -22,13 +22,21 @@ bool counter_prefix(const char *key, char ret_prefix[GOSSIP_VALUE_KEY_MAX + 1])
     return true;
 }
 
+bool counter_read_author(const char *key, uint8_t ret_id[GOSSIP_ID_SIZE])
+{
+    const char *slash = strrchr(key, '/');
+
+    return slash != nullptr && strlen(slash + 1) == 2 * GOSSIP_ID_SIZE &&
+           hex_read(slash + 1, GOSSIP_ID_SIZE, ret_id);
+}
+
 bool counter_has_key(const char *prefix, const char *key)
 {
     size_t size = strlen(prefix);
     uint8_t id[GOSSIP_ID_SIZE];
 
     return strlen(key) == size + 2 * sizeof(id) && memcmp(key, prefix, size) == 0 &&
-           hex_read(key + size, sizeof(id), id);
+           counter_read_author(key, id);
 }
 
 bool counter_read_total(const uint8_t *data, size_t size, int64_t *ret_total)
@@ -140,14 +148,15 @@ int counter_add(struct gossip_node *node, const char *prefix, int64_t amount,
     return GOSSIP_OK;
 }
 
-/* A copy after a fork has another past than its original. And below a floor, a total may be gone
- * that the event has added to. */
+/* A copy after a fork has another past than its original. And if the floor has a delete that the
+ * event had not seen, the total may be gone that it has added to. */
 int counter_has_added(struct gossip_node *node, struct gossip_dot dot, int64_t amount)
 {
     const struct gossip_vclock *context;
     struct gossip_vclock past = {};
     struct total after;
     int64_t total = 0;
+    bool may_be_gone;
     int found = read_stored(node, dot, &after);
 
     if (found < 0 || after.is_copy || !after.is_number)
@@ -159,9 +168,9 @@ int counter_has_added(struct gossip_node *node, struct gossip_dot dot, int64_t a
         found = gossip_vclock_set(&past, dot.author, dot.seq - 1);
     if (found >= 0)
         found = find_total(node, after.key, &past, &total);
+    may_be_gone = found == 0 && !siblings_floor_is_covered(node, &past);
     gossip_vclock_clear(&past);
-    if (found == GOSSIP_ERR_STALE || found == GOSSIP_ERR_INVALID ||
-        (found == 0 && node->floor.exists))
+    if (found == GOSSIP_ERR_STALE || found == GOSSIP_ERR_INVALID || may_be_gone)
         return 1;
     return found < 0 ? found : !ckd_add(&total, total, amount) && total == after.number;
 }

@@ -16,7 +16,8 @@ constexpr size_t COUNTER_TOTAL_SIZE = 21;
 /* Writes what the keys of a counter begin with. Returns false if key cannot name a counter. */
 bool counter_prefix(const char *key, char ret_prefix[GOSSIP_VALUE_KEY_MAX + 1]);
 
-/* Whether key is that of an author's total. */
+/* Whether key is that of an author's total: of any counter, or of the one with this prefix. */
+bool counter_read_author(const char *key, uint8_t ret_id[GOSSIP_ID_SIZE]);
 bool counter_has_key(const char *prefix, const char *key);
 
 /* Returns false unless data is a whole number of 64 bits. */

@@ -1,7 +1,7 @@
 /*
  * Stretches of keys without a value. The index lists a deleted key until its events are pruned, and
  * a listing would read each one again. This is only in memory: after a start, the first listing
- * finds the stretches, and later deletes extend them.
+ * or count of keys finds the stretches, and later deletes extend them.
  */
 #ifndef GOSSIP_DELETED_H
 #define GOSSIP_DELETED_H

@@ -456,6 +456,8 @@ int main(int argc, char **argv)
          "there must be keys, and an end", NULL);
     for (size_t i = 0; i < sizeof(load.letters); i++)
         load.letters[i] = letters[splitmix_below(&load.lots, sizeof(letters) - 1)];
+    /* Otherwise a warm-up asks for the very keys that are measured next. */
+    load.lots = (struct splitmix){(uint64_t)getpid()};
     seconds = argc == 9 ? run_watch(&load, argv[2], argv[8], seconds)
               : lists   ? run_list(&load, argv[2], strcmp(argv[3], "sorted") == 0)
               : strcmp(argv[3], "probe") == 0 ? run_probe(&load, argv[2])

@@ -111,7 +111,7 @@ class KeysTest(BrowsingFixture):
 
 class EditTest(BrowsingFixture):
     def edit(self, key, script):
-        return gossip("edit", "--dir", self.path("a"), key, env=environment(VISUAL=script, GOSSIP_DIR=self.path("a")))
+        return gossip("edit", "--dir", self.path("a"), key, env=environment(VISUAL=script, GOSSIP_DIR=self.path("a"), TMPDIR=self.root))
 
     def test_a_value(self):
         self.check(self.edit("port", 'echo 443 >"$1"'), OK, b"a:1\n")
@@ -120,8 +120,13 @@ class EditTest(BrowsingFixture):
         self.do("a", "put", "text", "one\n", "--ttl", "1h")
         self.check(self.edit("text", 'echo two >>"$1"'), OK)
         self.assertEqual([(one["data"], one["ttl_ms"]) for one in self.one("a", "get", "text")["values"]], [("one\ntwo\n", 3600000)])
-        for script in "true", 'echo x >"$1"; false', ': >"$1"':
+        for script in "true", "false", ': >"$1"':
             self.check(self.edit("port", script), NO, err="nothing was written")
+
+    def test_a_saved_file_outlasts_a_failure(self):
+        result = self.edit("k", 'echo my work >"$1"; false')
+        with open(result.err.split("stays in ")[1].strip(), encoding="utf-8") as file:
+            self.assertEqual((result.code, file.read()), (NO, "my work\n"))
 
     def test_nothing_is_lost(self):
         self.do("a", "put", "k", "old")
@@ -161,11 +166,32 @@ class ResolveTest(BrowsingFixture):
             self.conflict(key, *values, ttl=["--ttl", "1h"])
         script = f'case $GOSSIP_KEY in *bad) exit 3;; *late) {GOSSIP} put --dir {self.path("a")} p/late late >&2;; esac; cat "$@"'
         result = self.call("a", "resolve", "--prefix", "p/", "--with", script)
-        self.assertEqual((result.code, result.out), (NO, b"4 keys: 2 written, 1 skipped, 1 failed\n"), result)
+        self.assertEqual((result.code, result.out), (NO, b"4 keys: 1 written, 2 skipped, 1 failed\n"), result)
         self.assertIn("p/bad stays in conflict", result.err)
-        self.assertEqual([self.values("p/" + name) for name in ("a", "bad", "late")], [["21"], ["2", "1"], ["21", "late"]])
+        self.assertEqual([self.values("p/" + name) for name in ("a", "bad", "late")], [["21"], ["2", "1"], ["late"]])
+        self.assertIn("p/late was written meanwhile", result.err)
         self.assertEqual(self.one("a", "get", "p/a")["values"][0]["ttl_ms"], 3600000)
         self.assertEqual(self.keys("--kind", "delete"), ["p/revoked"])
+
+    def test_what_it_leaves_alone(self):
+        total = "n/" + "0" * 32
+        for key, *values in (total, "117", "16"), ("revoked", None, "rw", "rw"):
+            self.conflict(key, *values)
+        self.assertEqual((self.keys("--kind", "delete"), self.keys("--kind", "equal")), (["revoked"], []))
+        self.check(self.call("a", "resolve", "revoked", "--equal"), CONFLICT, err="a delete stands beside")
+        self.assertEqual(self.do("a", "resolve", "--prefix", "", "--newest"), "2 keys: 0 written, 2 skipped, 0 failed\n")
+
+    def test_undo_writes_all_values_or_none(self):
+        self.conflict("k", "loser", "w" * 2000)
+        dot = self.one("a", "resolve", "k", "--with", "echo merged #")["dot"]
+        self.a.end()
+        self.a = self.up("a", "--payload-max", "1000")
+        self.assertNotEqual(self.call("a", "undo", dot, "--yes").code, OK)
+        self.assertEqual(self.values("k"), ["merged\n"])
+        context = self.one("a", "get", "k")["context"]
+        rows = f"k\t1\t\tif-match={context}\nk\t2\t\tbeside={context}\n"
+        for status in 200, 412:
+            self.assertEqual((self.request("a", "/v1/values?conditions=1", "PUT", rows).status, self.values("k")), (status, ["2", "1"]))
 
     def test_one_key(self):
         self.conflict("k", "1", "2")
@@ -231,6 +257,13 @@ class CounterTest(BrowsingFixture):
         self.do("b", "add", "shop/sold", "2", "--received-by", "1", *PATIENTLY)
         self.check(self.call("b", "add", "shopping", "2"), PERMISSION)
         self.assertEqual(self.sum("shop/sold"), 2)
+
+    def test_undo_and_a_changed_repeat_are_refused(self):
+        self.check(self.call("a", "undo", self.do("a", "add", "n", "5").strip(), "--yes"), CONFLICT)
+        self.do("a", "prune", "--older-than", "0s")
+        self.do("a", "add", "fresh", "5", "--once", "z")
+        self.check(self.call("a", "add", "fresh", "500", "--once", "z"), NO)
+        self.assertEqual((self.sum("n"), self.sum("fresh")), (5, 5))
 
     def test_the_lab(self):
         script = """nodes 3

@@ -324,7 +324,7 @@ static void check_log(struct gossip *gossip)
             deliveries[count++] = event.delivery;
     }
     gossip_log_close(whole);
-    assert_int_equal(key_log_open(gossip, STORY_KEY, LOGGED_MAX, &keyed), GOSSIP_OK);
+    assert_int_equal(key_log_open(gossip, STORY_KEY, 0, LOGGED_MAX, &keyed), GOSSIP_OK);
     state = key_log_search(keyed, (unsigned)(16 * (count + 1))); /* Other keys cost no step. */
     assert_in_range(state, KEY_LOG_FOUND, KEY_LOG_GIVEN_UP);
     met.logs[state]++;

@@ -17,6 +17,7 @@ struct batch_row {
     enum gossip_condition condition;
     const char *context; /* It replaces only these values; or NULL. */
     bool deletes;
+    bool follows; /* It has a context, and is written only if the row before it is. */
 };
 
 /* The error of a row begins like this if its condition has failed. */

@@ -30,6 +30,12 @@ static void count_for(struct counting *counting, struct gossip *gossip, uint64_t
     counting->delivery = gossip_last_delivery(gossip);
 }
 
+void counting_begin(struct counting *counting, struct gossip *gossip)
+{
+    if (census_meets_deletes(gossip))
+        counting->wanted_ms = now_ms() + WANTED_MS;
+}
+
 const struct key_count *counting_go_on(struct counting *counting, struct gossip *gossip,
                                        uint64_t ms)
 {

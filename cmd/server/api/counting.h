@@ -19,6 +19,9 @@ struct counting {
     uint64_t delivery; /* The last one, when that was last looked at. */
 };
 
+/* Call this at the start. If many keys are deleted, it counts without being asked. */
+void counting_begin(struct counting *counting, struct gossip *gossip);
+
 /* Counts for up to ms, and returns the last count, lent. NULL if none has ended, or if the node
  * keeps no values. */
 const struct key_count *counting_go_on(struct counting *counting, struct gossip *gossip,

@@ -74,10 +74,17 @@ static void handle_subject(struct api *api, api_handler *handle, const struct ap
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
 }
 
+static enum api_asker rank_of(const struct api_request *request)
+{
+    const struct permit *permit = request->permit;
+
+    return !permit ? request->asker : permit->may_write ? API_WRITER : API_READER;
+}
+
 static bool may_ask(const struct api_request *request, struct api_response *response)
 {
     const struct permit *permit = request->permit;
-    enum api_asker rank = !permit ? request->asker : permit->may_write ? API_WRITER : API_READER;
+    enum api_asker rank = rank_of(request);
     bool is_for_writers = request->route->least == API_WRITER;
     char error[64];
     const char *shows = request->route->shows;
@@ -101,6 +108,15 @@ static bool may_ask(const struct api_request *request, struct api_response *resp
                      : permit        ? "ask the node's operator for a token that may write"
                                      : "use the directory of --writers");
     return false;
+}
+
+bool api_may_ask(const struct api_request *request, struct api_response *ret_response)
+{
+    struct api_request routed = *request;
+
+    routed.route = route_find(request, false, ret_response);
+    return routed.route &&
+           (rank_of(request) <= routed.route->least || may_ask(&routed, ret_response));
 }
 
 void api_handle(struct api *api, const struct api_request *request,

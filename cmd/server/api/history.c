@@ -3,6 +3,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
+#include "gossip/library/host.h"
 
 struct history_stream {
     struct api_stream stream;
@@ -57,11 +58,14 @@ void api_handle_history(struct api *api, const struct subject *subject,
 {
     static const struct api_stream_kind kind = {sizeof(struct history_stream), .next = next_version,
                                                 .clear = clear};
+    const char *event = api_argument(request, "event");
     struct history_stream *history;
+    struct gossip_dot dot = {};
     const char *key;
     int error;
 
-    if (!api_read_key(request, &key, response) || !api_has_index(api, response))
+    if (!api_read_key(request, &key, response) || !api_has_index(api, response) ||
+        (event && !api_read_dot(subject, event, &dot, response)))
         return;
     history = api_stream_open(api, request, &kind, response);
     if (!history)
@@ -73,6 +77,8 @@ void api_handle_history(struct api *api, const struct subject *subject,
                                                                 .key = key,
                                                                 .partial = true},
                                          &history->history);
+    if (error >= 0 && event)
+        history_only(history->history, dot);
     if (api_floor(api).events > 0)
         text_add(&response->notice, "events are pruned here, so older versions may be missing");
     api_answer_stream(&history->stream, error, request->plain ? API_TEXT : API_LINES, response);

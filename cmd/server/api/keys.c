@@ -2,6 +2,7 @@
 #include "cmd/server/api/stream.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/json.h"
@@ -15,6 +16,7 @@ struct keys {
     bool only_counts;
     bool shows_kinds;
     uint64_t count;
+    char *cursor; /* Of the listing, if that is still to be shown. */
 };
 
 static const char *const kinds[] = {[GOSSIP_CONFLICT_DIFFERENT] = "different",
@@ -74,11 +76,21 @@ static int add_count(struct keys *keys, struct text *line)
     return 1;
 }
 
+static int add_cursor(struct keys *keys, struct text *line)
+{
+    text_print(line, "\t%s\n", keys->cursor); /* No key begins a line like this. */
+    free(keys->cursor);
+    keys->cursor = nullptr;
+    return 1;
+}
+
 static int next_key(struct api_stream *stream, struct text *ret_line)
 {
     struct keys *keys = (struct keys *)stream;
     struct gossip_listed listed = {.size = sizeof(listed)};
 
+    if (keys->cursor)
+        return add_cursor(keys, ret_line);
     for (size_t i = 0; i < LOOK_AT_ONCE; i++) {
         int found = keys->left > 0 ? gossip_listing_next(keys->listing, &listed) : 0;
 
@@ -98,6 +110,7 @@ static int next_key(struct api_stream *stream, struct text *ret_line)
 static void clear(struct api_stream *stream)
 {
     gossip_listing_close(((struct keys *)stream)->listing);
+    free(((struct keys *)stream)->cursor);
 }
 
 /* Returns false if it has answered with an error. */
@@ -135,6 +148,7 @@ void api_handle_keys(struct api *api, const struct subject *subject,
     /* api_put_read_off() has judged the request. */
     struct gossip_listing_query query = {.size = sizeof(query), .partial = true};
     struct keys *keys;
+    int error;
 
     if (!read_query(request, &query, response) || !api_has_index(api, response) ||
         !(keys = api_stream_open(api, request, &kind, response)))
@@ -144,6 +158,8 @@ void api_handle_keys(struct api *api, const struct subject *subject,
     keys->shows_kinds = api_is_set(request, "show_kinds");
     /* Keys are shown as of now, and pruning keeps the values as of the floor. */
     keys->stream.needs_from = gossip_last_delivery(subject->gossip) + 1;
-    api_answer_stream(&keys->stream, gossip_listing_open(subject->gossip, &query, &keys->listing),
-                      request->plain ? API_TEXT : API_LINES, response);
+    error = gossip_listing_open(subject->gossip, &query, &keys->listing);
+    if (error >= 0 && request->plain && api_is_set(request, "for_deletes"))
+        error = host_cursor_now(subject->gossip, &keys->cursor);
+    api_answer_stream(&keys->stream, error, request->plain ? API_TEXT : API_LINES, response);
 }

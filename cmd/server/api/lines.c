@@ -19,7 +19,8 @@ struct api_lines {
     bool full; /* Show authors with all their digits. */
     bool has_puts;
     bool is_array;
-    bool was_incomplete; /* A condition was judged while the node lacked its values. */
+    bool has_seen_deletes; /* The cursor is for the deletes, and not for the puts. */
+    bool was_incomplete;   /* A condition was judged while the node lacked its values. */
     uint64_t received_by;
     size_t count;             /* Lines accepted for publishing. */
     size_t done;              /* Results so far. */
@@ -113,7 +114,10 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
         .context = row->context,
         .condition = row->condition,
         .complete = row->condition != GOSSIP_ALWAYS && all->complete,
-        .seen = row->deletes || row->context || row->condition != GOSSIP_ALWAYS ? NULL : all->seen,
+        .seen = row->deletes != lines->has_seen_deletes || row->context ||
+                        row->condition != GOSSIP_ALWAYS
+                    ? NULL
+                    : all->seen,
         .received_by = all->received_by,
         .timeout_ms = all->timeout_ms};
     struct api *api = lines->api;
@@ -125,8 +129,10 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
         return false;
     }
     error = gossip_publish_with(api->options.gossip, &publication, &ticket);
-    if (error >= 0 && publication.seen)
+    if (error >= 0 && publication.seen && !row->deletes)
         host_see_own_writes(api->options.gossip);
+    if (error >= 0 && row->follows)
+        host_follow_write(api->options.gossip);
     if (error < 0) {
         lines->refused = api_publish_fault(api, error);
         if (error == GOSSIP_ERR_LIMIT)
@@ -193,6 +199,7 @@ void api_handle_puts(struct api *api, const struct api_request *request,
     count = api_is_set(request, "check") ? 0 : count;
     if (rows && begin(api, request, count, response)) {
         response->lines->has_puts = true;
+        response->lines->has_seen_deletes = api_is_set(request, "seen_deletes");
         for (size_t i = 0; i < count && publish_line(response->lines, &rows[i], all, response); i++)
             continue;
         await_results(request, response);

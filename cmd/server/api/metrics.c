@@ -411,8 +411,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          "The longest turn of the loop in the last five to ten minutes.",
          .value = api->options.turns ? turns_longest_us(api->options.turns) : UNKNOWN},
         {"gossip_api_watchers", "Open requests that watch or wait.",
-         .value = api->watchers[API_OPERATOR] + api->watchers[API_WRITER] +
-                  api->watchers[API_READER] + api->watchers[API_BEARER]},
+         .value = watchers_count(&api->watchers)},
         {"gossip_api_connections", "Open connections.", .shares = api},
         {"gossip_api_unread_bytes", "Large answers that clients have not read yet.", .shares = api},
         {"gossip_api_share_full_total", "How often a client has found its socket's share full.",

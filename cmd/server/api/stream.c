@@ -73,7 +73,8 @@ void *api_stream_open(struct api *api, const struct api_request *request,
                                   .asker = api->asker,
                                   .is_verb = request->is_verb};
     api->streams = stream;
-    api->watchers[stream->asker] += kind->is_ready != NULL;
+    if (kind->is_ready)
+        stream->group = watchers_enter(api, request, WATCHER_STREAM);
     return stream;
 }
 
@@ -105,7 +106,7 @@ void api_stream_close(struct api_stream *stream)
     *link = stream->next;
     if (!shared_lines_are_wanted(stream->api))
         shared_lines_clear(stream->api);
-    stream->api->watchers[stream->asker] -= stream->kind->is_ready != NULL;
+    watchers_leave(stream->group);
     stream->kind->clear(stream);
     names_destroy(stream->names.names);
     drop_part(stream);

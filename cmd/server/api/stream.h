@@ -40,8 +40,9 @@ struct api_stream {
     const struct api_stream_kind *kind;
     struct api_stream *next; /* In api.streams. */
     enum api_asker asker;
-    uint64_t floors_taken; /* By the node, when the stream was opened. */
-    uint64_t forced;       /* Up to where the limit had pruned then. */
+    struct watcher_group *group; /* NULL: it is no watcher. */
+    uint64_t floors_taken;       /* By the node, when the stream was opened. */
+    uint64_t forced;             /* Up to where the limit had pruned then. */
     uint64_t read_ms;
     uint64_t goal; /* The last delivery at goal_ms. Both are renewed when it has passed that. */
     uint64_t goal_ms;

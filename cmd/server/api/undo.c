@@ -29,6 +29,7 @@ static const struct {
     [UNDO_HIDDEN] = {"refuse", "fork", "a fork may hide its old value; look in a backup"},
     [UNDO_CONFLICT] = {"refuse", "conflict", "it had more than 64 values"},
     [UNDO_EXPIRING] = {"refuse", "ttl", "its old value had a ttl"},
+    [UNDO_COUNTER] = {"refuse", "counter", "it is a total of a counter; add the opposite amount"},
     [UNDO_UNKNOWN] = {"refuse", "unknown",
                       "it is unknown here whether it had a value; try another node"},
 };

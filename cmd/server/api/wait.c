@@ -41,7 +41,7 @@ void api_wait_close(struct api_wait *wait)
         return;
     if (wait->condition && wait->condition->end)
         wait->condition->end(wait->api);
-    wait->api->watchers[wait->asker]--;
+    watchers_leave(wait->group);
     if (wait->named) {
         token_clear(&wait->named->known.token);
         text_clear(&wait->named->explanation);
@@ -479,8 +479,7 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
     wait->api = api;
     wait->plain = request->plain;
     wait->folding = api_folding(request);
-    wait->asker = api->asker;
-    api->watchers[wait->asker]++;
+    wait->group = watchers_enter(api, request, WATCHER_WAIT);
     return wait;
 }
 
@@ -505,7 +504,7 @@ void api_handle_wait(struct api *api, const struct subject *subject,
 {
     /* Once the node has left, `gossip leave` must come to its end. */
     bool has_room = (request->is_verb && host_departure(subject->gossip).seq > 0) ||
-                    api_has_room(api, request, VERB_WAITS_MAX, response);
+                    watchers_have_room(api, request, WATCHER_WAIT, response);
     struct api_wait *wait = has_room ? api_wait_open(api, request, response) : NULL;
     uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 

@@ -25,7 +25,7 @@ struct api_condition {
 
 struct api_wait {
     struct api *api;
-    enum api_asker asker;
+    struct watcher_group *group;
     const struct api_condition *condition;
     struct token token;      /* The clock to wait for. */
     struct api_named *named; /* Or names of events; else NULL. */

@@ -25,6 +25,8 @@ enum {
     PORT_MEMORY = 32768,
     /* TCP asks after so long whether the machine of a silent client is still there. */
     KEEPALIVE_SECONDS = 30,
+    /* For the store, the usual places, writes that wait, and the first watchers of each socket. */
+    UNWATCHED_DESCRIPTORS = 2560,
 };
 
 static bool is_probe(const char *head)
@@ -44,7 +46,7 @@ static bool is_probe_or_verb(const char *head)
 
 /* The operator's socket, any two of the others and the ports of http_tcp.c together stay below the
  * usual limit of 1024 descriptors a process. With HTTP_DESCRIPTORS, each of them has as many places
- * again for writes that wait. */
+ * again for writes that wait, and places for watchers. */
 static const struct lobby_rules own_rules = {512, 24, 2000, is_probe_or_verb};
 static const struct lobby_rules shared_rules = {160, 4, 2000, is_probe};
 static const struct lobby_rules port_rules = {160, 4, 2000, is_probe, ANONYMOUS_MS};
@@ -107,6 +109,12 @@ static bool is_encoded(struct connection *connection)
  * for its next answer. */
 static bool ends_connection(const struct exchange *exchange)
 {
+    const struct lobby *lobby = &exchange->http->connections.lobby;
+
+    /* A watcher has given its place to others, and would need it again after its end. */
+    if (exchange->has_watched && lobby->lent > 0 &&
+        lobby->share->connections > lobby->rules->places)
+        return true;
     return exchange->connection->is_extra || exchange->caller->gives_way ||
            exchange->response.status == 401 || (exchange->is_head && exchange->streamed);
 }
@@ -172,8 +180,8 @@ static bool handle(struct exchange *exchange, const char *method, const char *pa
 {
     size_t count = 0;
     struct api_argument *arguments = connection_arguments(exchange->connection, &count);
-    const char *agent = connection_header(exchange->connection, "User-Agent");
-    bool is_verb = exchange->http->asker == API_OPERATOR && agent && strcmp(agent, "gossip") == 0;
+    size_t watchers = exchange->http->api->watchers.all[exchange->http->asker];
+    bool is_verb = http_is_verb(exchange);
 
     if (!arguments)
         return false;
@@ -195,6 +203,7 @@ static bool handle(struct exchange *exchange, const char *method, const char *pa
                               .size = exchange->size,
                               .plain = exchange->plain},
         &exchange->response);
+    exchange->has_watched |= exchange->http->api->watchers.all[exchange->http->asker] > watchers;
     if (exchange->response.stream)
         api_stream_set_process(exchange->response.stream, process_of(exchange->connection));
     free(arguments);
@@ -246,12 +255,16 @@ static bool receive(void *http, struct connection *connection, const struct requ
                receive_head(http, connection, part->method, request);
     saving_rejudge(exchange);
     if (part->size > 0)
-        return body_take(exchange, part->data, part->size);
+        return body_take(exchange, part);
     if (saving_puts_off(exchange, part))
         return true;
     if (!exchange->answered) {
         if (bearer_lacks_token(exchange)) {
             bearer_refuse(exchange);
+            return send_response(exchange);
+        }
+        if (exchange->is_unkept) {
+            body_refuse_unkept(exchange, part);
             return send_response(exchange);
         }
         if (exchange->failed || !handle(exchange, part->method, part->path))
@@ -328,10 +341,15 @@ int http_open(int listener, enum api_asker asker, struct api *api, struct log *l
                                       : asker == API_BEARER ? &port_rules
                                                             : &shared_rules;
     struct http *http = calloc(1, sizeof(*http));
+    bool has_many = process_descriptors_max() >= HTTP_DESCRIPTORS;
     int error;
 
     if (!http)
         return GOSSIP_ERR_NOMEM;
+    api->watchers.spare = has_many
+                              ? (size_t)least(process_descriptors_max(), HTTP_DESCRIPTORS_WANTED) -
+                                    UNWATCHED_DESCRIPTORS
+                              : 0;
     if (asker == API_BEARER)
         tune_port(listener);
     http->api = api;
@@ -344,7 +362,7 @@ int http_open(int listener, enum api_asker asker, struct api *api, struct log *l
         .context = http,
         .memory = asker == API_BEARER ? PORT_MEMORY : SOCKET_MEMORY,
         .idle_seconds = IDLE_SECONDS,
-        .lent_max = process_descriptors_max() >= HTTP_DESCRIPTORS ? rules->places : 0,
+        .lent_max = has_many ? rules->places + STREAMS_MAX + PORT_WAITS_MAX : 0,
         .may_suspend = true,
         .log = log,
         .lobby = {listener, rules, shares_serve(api, asker)}};
@@ -430,10 +448,12 @@ int http_run(struct http *http)
 {
     uint64_t now = http->anonymous > 0 ? now_ms() : 0;
     bool works = true;
+    unsigned lent;
 
     release_ended(http);
     let_go(http);
     http->connections.lobby.is_patient = http->waiting && api_is_starting(http->api);
+    http_lend(http);
     connections_let_in(&http->connections);
     streams_resume_paused(http);
     http->resumed = false;
@@ -451,6 +471,9 @@ int http_run(struct http *http)
         if (connections_count(&http->connections) < before)
             http->resumed = true;
     }
+    lent = http->connections.lobby.lent;
+    http_lend(http);
+    http->resumed |= http->connections.lobby.lent > lent && http->connections.lobby.count > 0;
     bearer_drop_anonymous(http, now);
     return works ? GOSSIP_OK : GOSSIP_ERR_IO;
 }

@@ -14,8 +14,9 @@
 
 struct http;
 
-/* So many descriptors are enough for the store, and for all shares of all sockets and ports. */
-enum { HTTP_DESCRIPTORS = 4096 };
+/* So many descriptors are enough for the store, and for all shares of all sockets and ports. With
+ * the second number, the sockets have to share those for watchers. */
+enum { HTTP_DESCRIPTORS_WANTED = 8192, HTTP_DESCRIPTORS = 4096 };
 
 /* Serves api on listener, a listening socket. The caller closes listener. All three must live as
  * long as the http. For writers and readers, the socket's mode alone says who may ask. A bearer

@@ -66,57 +66,89 @@ void body_forget(struct exchange *exchange)
         gossip_wipe(exchange->body, exchange->size); /* The body may contain the cluster's key. */
     free(exchange->body);
     exchange->body = NULL;
+    if (exchange->response.stream)
+        return; /* A batch get holds its keys until it is read. */
+    http_share(exchange->http)->bytes -= exchange->held_body;
+    exchange->held_body = 0;
+}
+
+/* Returns false if it has answered that the caller may not ask this, whatever the body says. */
+static bool may_send(const struct exchange *exchange, const struct request_part *part,
+                     struct api_response *response)
+{
+    return api_may_ask(&(struct api_request){.method = part->method,
+                                             .path = part->path,
+                                             .asker = exchange->http->asker,
+                                             .permit = exchange->caller->permit},
+                       response);
+}
+
+/* Counts a large body in the share, all of it at once if its length is known. Bodies alone never
+ * fill the share: a full share pauses the very streams that would free them. */
+static bool find_room(struct exchange *exchange, const struct request_part *part)
+{
+    struct share *share = http_share(exchange->http);
+    size_t total = exchange->size + part->size;
+    struct api_response refusal = {};
+    const char *length;
+    bool may;
+
+    if (total <= most(SHARE_BYTES_SMALL, exchange->held_body) || total > API_BODY_MAX ||
+        http_is_verb(exchange))
+        return true;
+    may = exchange->held_body > 0 || may_send(exchange, part, &refusal);
+    api_response_clear(&refusal);
+    length = connection_header(exchange->connection, "Content-Length");
+    total = most(total, least(length ? strtoull(length, NULL, 10) : 0, API_BODY_MAX));
+    if (!may || share->bytes - exchange->held_body + total >= SHARE_BYTES_MAX)
+        return false;
+    share->bytes += total - exchange->held_body;
+    exchange->held_body = total;
+    return true;
+}
+
+void body_refuse_unkept(struct exchange *exchange, const struct request_part *part)
+{
+    if (!may_send(exchange, part, &exchange->response))
+        return;
+    http_share(exchange->http)->full[SHARE_BYTES]++;
+    api_answer_error(&exchange->response, 503, EXIT_TIMED_OUT,
+                     "too many large requests and answers are under way at this socket; nothing "
+                     "was done",
+                     "try again in a moment");
 }
 
 /* Keeps the body up to API_BODY_MAX. */
 static void keep(struct exchange *exchange, const char *data, size_t size)
 {
     size_t total = exchange->size + size;
-    bool is_kept = total <= API_BODY_MAX && !exchange->failed;
+    bool is_kept = total <= API_BODY_MAX && !exchange->failed && !exchange->is_unkept;
     uint8_t *body = is_kept ? realloc(exchange->body, total) : NULL;
 
+    if (!body)
+        body_forget(exchange);
     exchange->size = total;
-    if (!body) {
-        exchange->failed |= is_kept;
-        free(exchange->body);
-        exchange->body = NULL;
+    exchange->failed |= is_kept && !body;
+    if (!body)
         return;
-    }
     memcpy(body + total - size, data, size);
     exchange->body = body;
 }
 
-bool body_take(struct exchange *exchange, const char *data, size_t size)
+bool body_take(struct exchange *exchange, const struct request_part *part)
 {
-    keep(exchange, data, size);
+    exchange->is_unkept = exchange->is_unkept || !find_room(exchange, part);
+    keep(exchange, part->data, part->size);
     if (exchange->size > DRAINED_MAX)
         cut_body(exchange);
     return exchange->size <= DRAINED_MAX;
 }
 
-/* Returns false for a read that is too large for what is left of its socket's share. A batch get
- * holds its keys until it is read, so this counts them. Keys alone never fill the share: a full
- * share pauses the very streams that would free them. */
-static bool has_room(struct exchange *exchange, const char *method)
-{
-    const struct api_response *response = &exchange->response;
-    struct share *share = http_share(exchange->http);
-    bool holds_keys = response->stream || response->retry != 0;
-
-    if (exchange->is_head || strcmp(method, "GET") == 0)
-        return response->body.size <= SHARE_BYTES_SMALL || share->bytes < SHARE_BYTES_MAX;
-    if (!holds_keys || exchange->size <= SHARE_BYTES_SMALL || exchange->held_keys > 0)
-        return true;
-    if (share->bytes + exchange->size >= SHARE_BYTES_MAX)
-        return false;
-    exchange->held_keys = exchange->size;
-    share->bytes += exchange->held_keys;
-    return true;
-}
-
 void body_find_room(struct exchange *exchange, const char *method)
 {
-    if (has_room(exchange, method))
+    if (exchange->response.body.size <= SHARE_BYTES_SMALL ||
+        http_share(exchange->http)->bytes < SHARE_BYTES_MAX ||
+        (!exchange->is_head && strcmp(method, "GET") != 0))
         return;
     http_share(exchange->http)->full[SHARE_BYTES]++;
     api_answer_error(&exchange->response, 503, EXIT_TIMED_OUT,
@@ -134,6 +166,7 @@ void body_count_answer(struct exchange *exchange)
 
 void body_release(struct exchange *exchange)
 {
-    http_share(exchange->http)->bytes -= exchange->held + exchange->held_keys;
+    http_share(exchange->http)->bytes -= exchange->held + exchange->held_body;
+    exchange->held_body = 0;
     body_forget(exchange);
 }

@@ -2,10 +2,12 @@
 #include "cmd/server/http/http_state.h"
 
 #include <assert.h>
-#include <limits.h>
 #include <stdlib.h>
 
 #include "gossip/base/least.h"
+
+/* The rest of a connection's buffer stays untouched, so a thousand followers need little memory. */
+static constexpr size_t PART_MAX = 24576;
 
 /* A stream being sent. */
 struct reading {
@@ -55,9 +57,8 @@ static ssize_t read_stream(void *context, uint64_t position, char *buffer, size_
     (void)position;
     if (reading->gone)
         return CONNECTION_STREAM_ENDS; /* Not an error: libmicrohttpd would log it. */
-    count = http->is_saving
-                ? API_STREAM_AGAIN
-                : api_stream_read(reading->stream, buffer, capacity < INT_MAX ? capacity : INT_MAX);
+    count = http->is_saving ? API_STREAM_AGAIN
+                            : api_stream_read(reading->stream, buffer, least(capacity, PART_MAX));
     if (count == 0)
         return CONNECTION_STREAM_ENDS;
     if (count == API_STREAM_AGAIN && !http->ends) {

@@ -66,7 +66,7 @@ static void count_slow_write(struct exchange *exchange, bool is_slow)
 
     exchange->is_slow_write = is_slow;
     http->slow_writes = is_slow ? http->slow_writes + 1 : http->slow_writes - 1;
-    http->connections.lobby.lent = (unsigned)least(http->slow_writes, http->connections.lent_max);
+    http_lend(http);
 }
 
 void waiting_end(struct exchange *exchange)

@@ -28,7 +28,7 @@ struct lobby {
     bool has_queue;  /* The listener may have connections: see hangups_next(). */
     bool is_paused;  /* There was no descriptor at the last try. */
     bool is_patient; /* The caller knows that places will get free, so the time does not count. */
-    unsigned lent;   /* The caller has so many more places, which writes that wait have taken. */
+    unsigned lent;   /* The caller has so many more places, which clients that wait have taken. */
     unsigned stuck_ms;
     uint64_t look_ms;
     uint64_t halted_ms; /* Since when lobby_halt() holds; 0: it does not. */

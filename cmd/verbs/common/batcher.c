@@ -118,10 +118,11 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
     question.size = row->size;
     question.context = row->context;
     question.received_by = received_by;
-    question.seen = is_plain_put(row) ? batcher->seen : NULL;
-    question.is_conditional = row->condition != GOSSIP_ALWAYS || (row->deletes && !row->context);
+    question.seen = is_plain_put(row) || batcher->has_seen_deletes ? batcher->seen : NULL;
+    question.is_conditional =
+        row->condition != GOSSIP_ALWAYS || (row->deletes && !row->context && !question.seen);
     question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
-    ask_add_number(&question, "seen_own", question.seen != NULL);
+    ask_add_number(&question, "seen_own", question.seen && !row->deletes);
     ask_add(&question, "key", row->key);
     ask_add_number(&question, "ttl_ms", row->ttl_ms);
     if (row->condition != GOSSIP_ALWAYS)
@@ -158,7 +159,8 @@ static enum exit_code request_batch(struct batcher *batcher, struct text *ret_an
     question.size = body.size;
     question.whole = true;
     question.seen = batcher->seen;
-    question.is_conditional = !has_only_puts;
+    question.is_conditional = !has_only_puts && !batcher->has_seen_deletes;
+    ask_add_number(&question, "seen_deletes", batcher->has_seen_deletes);
     ask_add_number(&question, "deletes", !has_only_puts);
     ask_add_number(&question, "conditions", !has_only_puts);
     batcher->failed_tag = batcher->items[0].tag;
@@ -178,6 +180,8 @@ static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit
         const struct batcher_item *item = &batcher->items[i];
         const char *line = lines ? strsep(&lines, "\n") : "";
 
+        if (begins(line, UNMET) && item->row.follows)
+            continue;
         if (begins(line, UNMET) && item->row.condition == GOSSIP_ALWAYS) {
             batcher->items[left++] = *item;
         } else if (code == EXIT_OK) {
@@ -190,6 +194,24 @@ static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit
         }
     }
     batcher->count = left;
+    return code;
+}
+
+/* Sends the rows of one key, of which either all are written or none. */
+static enum exit_code send_together(struct batcher *batcher, size_t first, size_t count)
+{
+    size_t all = batcher->count;
+    struct text answer = {};
+    enum exit_code code;
+
+    batcher->items += first;
+    batcher->count = count;
+    code = request_batch(batcher, &answer);
+    if (answer.size > 0 || code == EXIT_OK)
+        code = take_lines(batcher, answer.data, code);
+    batcher->items -= first;
+    batcher->count = all;
+    text_clear(&answer);
     return code;
 }
 
@@ -207,8 +229,12 @@ enum exit_code batcher_flush(struct batcher *batcher)
         code = EXIT_OK;
     else if (answer.size > 0 || code == EXIT_OK)
         code = take_lines(batcher, answer.data, code);
-    for (size_t i = 0; i < batcher->count && code == EXIT_OK; i++)
-        code = send_alone(batcher, &batcher->items[i], 0);
+    for (size_t i = 0, count = 1; i < batcher->count && code == EXIT_OK; i += count) {
+        for (count = 1; i + count < batcher->count && batcher->items[i + count].row.follows;)
+            count++;
+        code = count == 1 ? send_alone(batcher, &batcher->items[i], 0)
+                          : send_together(batcher, i, count);
+    }
     batcher->count = batcher->bytes = 0;
     text_clear(&answer);
     return code;
@@ -224,41 +250,70 @@ enum exit_code batcher_send(struct batcher *batcher, const struct batch_row *row
                            : code;
 }
 
-static enum exit_code add(struct batcher *batcher, const struct batch_row *row, uint64_t tag,
-                          bool is_beside)
+static size_t bytes_of(const struct batch_row *row)
 {
-    size_t bytes = strlen(row->key) + row->size + (row->context ? strlen(row->context) : 0);
-    enum exit_code code = EXIT_OK;
+    return strlen(row->key) + row->size + (row->context ? strlen(row->context) : 0);
+}
 
-    if (bytes > BYTES_MAX || batcher->is_unbatched)
-        return batcher_send(batcher, row, tag, 0);
-    if (batcher->count == BATCHER_ROWS_MAX || batcher->bytes + bytes > BYTES_MAX)
+/* Rows that are too large for a batch go one by one, each only if the one before is written. */
+static enum exit_code send_each(struct batcher *batcher, const struct batch_row *rows, size_t count,
+                                uint64_t tag)
+{
+    enum exit_code code = batcher_flush(batcher);
+    uint64_t before = batcher->written;
+
+    for (size_t i = 0; i < count && code == EXIT_OK && batcher->written == before + i; i++)
+        code = batcher_send(batcher, &rows[i], tag, 0);
+    return code;
+}
+
+/* Adds rows of one key to the same batch. */
+static enum exit_code add(struct batcher *batcher, const struct batch_row *rows, size_t count,
+                          uint64_t tag)
+{
+    enum exit_code code = EXIT_OK;
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < count; i++)
+        bytes += bytes_of(&rows[i]);
+    if (bytes > BYTES_MAX || count > BATCHER_ROWS_MAX || batcher->is_unbatched)
+        return send_each(batcher, rows, count, tag);
+    if (batcher->count + count > BATCHER_ROWS_MAX || batcher->bytes + bytes > BYTES_MAX)
         code = batcher_flush(batcher);
     if (code != EXIT_OK)
         return code;
-    *ROOM_ADD(batcher->items, batcher->count, batcher->capacity) =
-        (struct batcher_item){*row, tag, is_beside};
+    for (size_t i = 0; i < count; i++)
+        *ROOM_ADD(batcher->items, batcher->count, batcher->capacity) =
+            (struct batcher_item){rows[i], tag, count > 1};
     batcher->bytes += bytes;
     /* A node goes on after a forbidden key, so a key that may be one must end its batch. */
-    return shared_prefix_note(&batcher->prefix, row->key) ? batcher_flush(batcher) : EXIT_OK;
+    return shared_prefix_note(&batcher->prefix, rows->key) ? batcher_flush(batcher) : EXIT_OK;
 }
 
 enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag)
 {
-    return add(batcher, row, tag, false);
+    return add(batcher, row, 1, tag);
 }
 
 enum exit_code batcher_add_conflict(struct batcher *batcher, const struct json_values *values,
-                                    const char *context, uint64_t tag)
+                                    const char *context, enum gossip_condition condition,
+                                    uint64_t tag)
 {
-    enum exit_code code = EXIT_OK;
+    struct batch_row *rows = nullptr;
+    size_t capacity = 0;
+    size_t count = 0;
+    enum exit_code code;
 
-    for (size_t i = values->count; code == EXIT_OK && i-- > 0;) {
+    for (size_t i = values->count; i-- > 0;) {
         struct batch_row put = batcher_row_of(values, i);
 
-        put.context = context;
-        code = add(batcher, &put, tag, true);
+        put.follows = count > 0;
+        put.condition = put.follows ? GOSSIP_ALWAYS : condition;
+        put.context = put.condition == GOSSIP_IF_ABSENT ? nullptr : context;
+        *ROOM_ADD(rows, count, capacity) = put;
     }
+    code = rows ? add(batcher, rows, count, tag) : EXIT_OK;
+    free(rows);
     return code;
 }
 

@@ -48,7 +48,8 @@ struct batcher {
     struct ask question; /* What each request has, such as retry_ms and unsure. */
     enum exit_code (*take)(void *taker, const struct batcher_result *result);
     void *taker;
-    const char *seen; /* A cursor for the plain puts; or NULL. */
+    const char *seen;      /* A cursor for the plain puts; or NULL. */
+    bool has_seen_deletes; /* It is for the deletes instead, which spare all later writes. */
 
     bool is_unbatched; /* Each row goes alone. The caller may set this. */
     uint64_t written;
@@ -69,9 +70,10 @@ struct batcher {
 enum exit_code batcher_add(struct batcher *batcher, const struct batch_row *row, uint64_t tag);
 
 /* The same for several values of a key, the newest first. They replace what context names, and
- * stay side by side. Each has a result of its own. */
+ * stay side by side. Each has a result of its own, unless the condition fails for them all. */
 enum exit_code batcher_add_conflict(struct batcher *batcher, const struct json_values *values,
-                                    const char *context, uint64_t tag);
+                                    const char *context, enum gossip_condition condition,
+                                    uint64_t tag);
 
 /* Sends the rows that wait. */
 [[nodiscard]] enum exit_code batcher_flush(struct batcher *batcher);

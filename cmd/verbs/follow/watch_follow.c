@@ -577,7 +577,8 @@ static enum exit_code follow(struct watch *watch)
         if (count == HTTP_ERR_AWAY) {
             code = EXIT_NO_NODE;
         } else if (count == 0 && watch->reconnects &&
-                   reconnect_outlasts(&watch->reconnect, watch->directory.path, head.status)) {
+                   reconnect_outlasts(&watch->reconnect, &watch->client, watch->directory.path,
+                                      head.status)) {
             code = EXIT_TIMED_OUT;
         } else if (count == 0 && head.status != 200) {
             refuse(watch, &head);

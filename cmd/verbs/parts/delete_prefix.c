@@ -14,15 +14,27 @@ enum { PRINTED_AT_ONCE = 4096 };
 struct deleting {
     bool json;
     struct undo_hint hint;
-    struct text keys;  /* Each key and each context ends with a zero byte. */
-    struct text lines; /* Not printed yet. The last line is always among them. */
+    struct text cursor; /* Of the listing. */
+    struct text keys;   /* Each ends with a zero byte. */
+    struct text lines;  /* Not printed yet. The last line is always among them. */
 };
 
 static bool take_listed(void *taker, const char *line, size_t size)
 {
     struct deleting *deleting = taker;
+    struct text *keys = &deleting->keys;
+    size_t start = keys->size;
 
-    return json_read_listed(line, size, &deleting->keys);
+    if (size > 0 && *line == '\t') {
+        text_add_bytes(&deleting->cursor, line + 1, size - 1);
+        return !deleting->cursor.failed;
+    }
+    text_add_bytes(keys, line, size);
+    text_add_bytes(keys, "", 1);
+    if (keys->failed || !text_unescape(keys->data + start, keys->data + start + size, &size))
+        return false;
+    keys->size = start + size + 1;
+    return true;
 }
 
 static enum exit_code take_result(void *taker, const struct batcher_result *result)
@@ -51,6 +63,8 @@ static enum exit_code delete_listed(struct deleting *deleting, const char *direc
                      .unsure = "more keys may be deleted: look with `gossip keys`"},
         .take = take_result,
         .taker = deleting,
+        .seen = deleting->cursor.data,
+        .has_seen_deletes = true,
         .is_unbatched = deletion->fails_over};
     enum exit_code code = EXIT_OK;
     enum exit_code printed;
@@ -58,10 +72,9 @@ static enum exit_code delete_listed(struct deleting *deleting, const char *direc
     ask_add_number(&batcher.question, "failover", deletion->fails_over);
     for (size_t at = 0; code == EXIT_OK && at < deleting->keys.size;) {
         const char *key = deleting->keys.data + at;
-        const struct batch_row row = {
-            .key = key, .context = key + strlen(key) + 1, .deletes = true};
+        const struct batch_row row = {.key = key, .deletes = true};
 
-        at += strlen(key) + strlen(row.context) + 2;
+        at += strlen(key) + 1;
         /* A member that has the last event has all. */
         code = at < deleting->keys.size ? batcher_add(&batcher, &row, 0)
                                         : batcher_send(&batcher, &row, 0, deletion->received_by);
@@ -110,21 +123,27 @@ static enum exit_code check(const struct command_line *line, const struct ask *l
 enum exit_code delete_prefix(const struct command_line *line,
                              const struct prefix_deletion *deletion)
 {
-    const struct ask listing = {
-        .method = "GET",
-        .path = "/v1/view",
-        .arguments = {{"prefix", deletion->prefix}, {"dump", "1"}, {"for_deletes", "1"}},
-        .retry_ms = deletion->retry_ms,
-        .has_limit = deletion->has_limit,
-        .wants_complete = !deletion->only_checks};
+    struct ask listing = {.method = "GET",
+                          .path = deletion->only_checks ? "/v1/view" : "/v1/keys",
+                          .arguments = {{"prefix", deletion->prefix}},
+                          .retry_ms = deletion->retry_ms,
+                          .has_limit = deletion->has_limit,
+                          .plain = !deletion->only_checks,
+                          .wants_complete = !deletion->only_checks};
     struct deleting deleting = {.json = line->json};
     enum exit_code code;
 
+    ask_add(&listing, deletion->only_checks ? "dump" : "for_deletes", "1");
     if (deletion->only_checks)
         return check(line, &listing);
     code = keyed_ask_lines(listing, line->directory, take_listed, &deleting);
+    if (code == EXIT_OK && deleting.cursor.size == 0) {
+        complain("delete: the node is older than this command, so upgrade it; nothing was deleted");
+        code = EXIT_NO;
+    }
     if (code == EXIT_OK)
         code = delete_listed(&deleting, line->directory, deletion);
+    text_clear(&deleting.cursor);
     text_clear(&deleting.keys);
     return code;
 }

@@ -175,11 +175,20 @@ static enum exit_code run_tool(const struct merge *merge)
     return EXIT_NO;
 }
 
-static enum exit_code read_result(const struct merge *merge, struct text *ret_merged)
+/* The size of the first file if the tool has saved it; else -1. */
+static off_t saved_size(const struct merge *merge)
 {
     const char *first = merge->arguments[FIRST_FILE];
     struct stat status;
-    bool is_saved = first && stat(first, &status) == 0 && status.st_mtime != UNSAVED_SECONDS;
+
+    return first && stat(first, &status) == 0 && status.st_mtime != UNSAVED_SECONDS ? status.st_size
+                                                                                    : -1;
+}
+
+static enum exit_code read_result(const struct merge *merge, struct text *ret_merged)
+{
+    const char *first = merge->arguments[FIRST_FILE];
+    bool is_saved = saved_size(merge) >= 0;
     enum exit_code code = input_read(merge->tool->verb, merge->printed.data, ret_merged);
 
     if (code != EXIT_OK)
@@ -212,6 +221,7 @@ enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *
     char **arguments = calloc(FIRST_FILE + count + 1, sizeof(*arguments));
     struct merge merge = {.tool = tool, .arguments = arguments};
     enum exit_code code;
+    bool has_run;
 
     if (!arguments)
         return complain_of_memory();
@@ -221,11 +231,17 @@ enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *
     code = child_make_place(tool->verb, "gossip-resolve", &merge.place);
     if (code == EXIT_OK)
         code = prepare(&merge, values, count);
-    if (code == EXIT_OK)
+    has_run = code == EXIT_OK;
+    if (has_run)
         code = run_tool(&merge);
     if (code == EXIT_OK)
         code = read_result(&merge, ret_merged);
-    child_remove_place(merge.place); /* It tells of a failure. The merge is still good. */
+    if (has_run && code != EXIT_OK && tool->is_editor && saved_size(&merge) > 0) {
+        complain("%s: what you have saved stays in %s", tool->verb, arguments[FIRST_FILE]);
+        free(merge.place);
+    } else {
+        child_remove_place(merge.place); /* It tells of a failure. The merge is still good. */
+    }
     sigprocmask(SIG_SETMASK, &merge.before, NULL);
     for (size_t i = 0; i < count; i++)
         free(arguments[FIRST_FILE + i]);

@@ -1,6 +1,7 @@
 /*
  * Runs a user's command that merges values. It gets them as files in a private directory, which is
- * removed afterwards, also if a signal ends the merge.
+ * removed afterwards, also if a signal ends the merge. Only an editor's saved work stays after a
+ * failure.
  */
 #ifndef CMD_MERGE_TOOL_H
 #define CMD_MERGE_TOOL_H

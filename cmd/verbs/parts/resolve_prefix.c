@@ -10,9 +10,12 @@
 #include "cmd/base/ticker.h"
 #include "cmd/verbs/common/preview.h"
 #include "cmd/verbs/common/undo_hint.h"
+#include "gossip/base/least.h"
+#include "gossip/values/counter.h"
 
 /* A page ends early if its values take more. */
 static constexpr size_t PAGE_BYTES = 16 << 20;
+static constexpr size_t FIRST_PAGE_KEYS = 64;
 /* If a command fails for so many keys before its first success, the fault is its own. */
 static constexpr uint64_t FIRST_FAILURES_MAX = 10;
 
@@ -31,12 +34,14 @@ struct settling {
     size_t count;
     size_t capacity;
     size_t bytes;
+    size_t limit; /* So many keys are likely to fill the page. */
     bool has_failed_to_write;
 
     uint64_t total; /* When it began. */
     uint64_t keys;
     uint64_t merged;
-    uint64_t skipped; /* They have a put beside a delete. */
+    uint64_t skipped;
+    bool has_met_delete;
     uint64_t failed;
 };
 
@@ -60,10 +65,39 @@ static bool take_conflict(void *taker, const char *line, size_t size)
            conflict->values.count > 0;
 }
 
-static enum exit_code take_result(void *hint, const struct batcher_result *result)
+static void skip(struct settling *settling, const char *key, const char *why)
 {
-    undo_hint_note(hint, result->key, result->dot);
+    struct text name = {};
+
+    text_add_quoted(&name, key);
+    complain("resolve: %s %s, and is skipped", room_text(&name), why);
+    text_clear(&name);
+    settling->skipped++;
+}
+
+static enum exit_code take_result(void *taker, const struct batcher_result *result)
+{
+    struct settling *settling = taker;
+
+    if (result->dot) {
+        undo_hint_note(&settling->hint, result->key, result->dot);
+    } else {
+        settling->merged--;
+        skip(settling, result->key, "was written meanwhile");
+    }
     return EXIT_OK;
+}
+
+/* Neither of two totals is right, if each has an addition that the other lacks. */
+static bool is_total(const struct json_values *values)
+{
+    uint8_t id[GOSSIP_ID_SIZE];
+    bool is_one = counter_read_author(values->key, id);
+    int64_t total;
+
+    for (size_t i = 0; i < values->count && is_one; i++)
+        is_one = counter_read_total(values->items[i].data, values->items[i].size, &total);
+    return is_one && !merging_repeats(values, values->items->data, values->items->size);
 }
 
 static enum exit_code show_plan(const struct settling *settling, const struct conflict *conflict,
@@ -130,6 +164,10 @@ static enum exit_code settle(struct settling *settling, struct conflict *conflic
 
     memcpy(settling->after, values->key, strnlen(values->key, GOSSIP_VALUE_KEY_MAX) + 1);
     ticker_count("keys", settling->keys++, settling->total);
+    if (is_total(values)) {
+        skip(settling, values->key, "is a total of a counter");
+        return EXIT_OK;
+    }
     code = merge(merging, conflict);
     if (code == EXIT_NO && !merging->tool.is_interrupted)
         return note_failure(settling, settling->after);
@@ -137,19 +175,24 @@ static enum exit_code settle(struct settling *settling, struct conflict *conflic
         return code;
     if (values->count < 2 || values->has_delete) {
         settling->skipped += values->has_delete;
+        settling->has_met_delete |= values->has_delete;
         return merging->only_checks && values->has_delete ? show_plan(settling, conflict, "skip")
                                                           : EXIT_OK;
     }
     settling->merged++;
     if (merging->only_checks)
         return show_plan(settling, conflict, "put");
-    code = batcher_add(&settling->batcher,
-                       &(struct batch_row){.key = values->key,
-                                           .data = room_text(&conflict->merged),
-                                           .size = conflict->merged.size,
-                                           .ttl_ms = merging_ttl_ms(values),
-                                           .context = values->context},
-                       0);
+    /* A person's work is kept, also beside a value that has come meanwhile. */
+    code =
+        batcher_add(&settling->batcher,
+                    &(struct batch_row){.key = values->key,
+                                        .data = room_text(&conflict->merged),
+                                        .size = conflict->merged.size,
+                                        .ttl_ms = merging_ttl_ms(values),
+                                        .context = values->context,
+                                        .condition = merging->tool.is_editor ? GOSSIP_ALWAYS
+                                                                             : GOSSIP_IF_UNCHANGED},
+                    0);
     /* A person's work does not wait for a full batch. */
     if (code == EXIT_OK && merging->tool.is_editor)
         code = batcher_flush(&settling->batcher);
@@ -167,7 +210,7 @@ static enum exit_code settle_page(struct settling *settling)
 
     ask_add(&listing, "after", settling->after);
     ask_add_number(&listing, "values", 1);
-    ask_add_number(&listing, "limit", BATCHER_ROWS_MAX);
+    ask_add_number(&listing, "limit", settling->limit);
     settling->count = settling->bytes = 0;
     code = keyed_ask_lines(listing, settling->batcher.directory, take_conflict, settling);
     for (size_t i = 0; i < settling->count && code == EXIT_OK; i++)
@@ -187,9 +230,9 @@ static enum exit_code report(const struct settling *settling)
     uint64_t keys = settling->merged + settling->skipped + settling->failed;
     struct text text = {};
 
-    if (settling->skipped > 0)
-        complain(
-            "resolve: a put beside a delete was left alone; to decide, put or delete that key");
+    if (settling->has_met_delete)
+        complain("resolve: a put beside a delete was left alone; `gossip keys --kind delete` lists "
+                 "such keys; to decide, put or delete them");
     if (merging->line->json) {
         json_open(&text, nullptr);
         json_put_number(&text, "keys", keys);
@@ -222,7 +265,8 @@ enum exit_code resolve_prefix(struct merging *merging, const char *prefix)
                                  .writes = true,
                                  .unsure = "more keys may be resolved: repeat the command"},
                     .take = take_result,
-                    .taker = &settling.hint}};
+                    .taker = &settling},
+        .limit = FIRST_PAGE_KEYS};
     struct ask counting;
     enum exit_code code;
     enum exit_code reported = EXIT_OK;
@@ -234,9 +278,12 @@ enum exit_code resolve_prefix(struct merging *merging, const char *prefix)
     if (!merging->tool.is_editor)
         ticker_start("resolve");
     code = keyed_ask_lines(counting, merging->line->directory, take_total, &settling);
-    for (bool goes_on = settling.total > 0; goes_on && code == EXIT_OK;
-         goes_on = settling.count == BATCHER_ROWS_MAX || settling.bytes > PAGE_BYTES)
+    for (bool goes_on = settling.total > 0; goes_on && code == EXIT_OK;) {
         code = settle_page(&settling);
+        goes_on = settling.count == settling.limit || settling.bytes > PAGE_BYTES;
+        settling.limit =
+            least(BATCHER_ROWS_MAX, 1 + settling.count * PAGE_BYTES / (1 + settling.bytes));
+    }
     ticker_stop();
     if (code == EXIT_OK || settling.batcher.written > 0)
         reported = report(&settling);

@@ -306,3 +306,35 @@ const char *census_next_conflict(const struct gossip *gossip, const char *from, 
         is_after && place < census->conflict_count && strcmp(census->conflicts[place], from) == 0;
     return place < census->conflict_count ? census->conflicts[place] : nullptr;
 }
+
+static int count_delete(void *count, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    const uint8_t *bytes;
+    struct frame frame;
+    size_t size;
+
+    *(uint64_t *)count += !event->is_damaged && frame_read(event->body, event->body_size, &frame) &&
+                          key_field_find(&frame, &bytes, &size) &&
+                          !payload_find(&frame, &bytes, &size);
+    return 1;
+}
+
+bool census_meets_deletes(struct gossip *gossip)
+{
+    constexpr uint64_t SAMPLES = 32;
+    constexpr uint64_t DELETES_LEAST = 2048; /* A listing passes so many in about 10 ms. */
+    struct gossip_node *node = gossip->node;
+    uint64_t first = node->floor.marks.passed;
+    uint64_t events = node->delivery - first;
+    uint64_t deletes = 0;
+
+    if (check_readable(gossip) < 0 || node->keys == nullptr || events < DELETES_LEAST)
+        return false;
+    /* The places are uneven, since puts and deletes may alternate. Other reads report an error. */
+    for (uint64_t i = 0; i < SAMPLES; i++)
+        if (events_follow(&node->contexts, first + events / SAMPLES * i + i * i % 7, count_delete,
+                          &deletes) < 0)
+            return false;
+    return deletes >= SAMPLES / 8 && deletes * events / SAMPLES >= DELETES_LEAST;
+}

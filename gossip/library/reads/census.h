@@ -26,6 +26,10 @@ void census_destroy(struct census *census); /* NULL is allowed. */
  * is no count. */
 int census_work(struct gossip *gossip);
 
+/* Whether a sample of the stored events has so many deletes that listings would be slow before the
+ * first pass, which notes the deleted keys (values/deleted.h). */
+bool census_meets_deletes(struct gossip *gossip);
+
 /* That of the last pass that has ended; NULL if there is none. */
 const struct census_count *census_last(const struct gossip *gossip);
 

@@ -310,6 +310,17 @@ char *cursor_to_text(const struct cursor *cursor, const struct gossip *gossip)
     return buffer == NULL ? NULL : cursor_write_text(cursor, gossip, buffer);
 }
 
+int host_cursor_now(struct gossip *gossip, char **ret_cursor)
+{
+    struct cursor cursor = {};
+    int error = cursor_pass_until(&cursor, gossip, gossip->node->delivery);
+
+    if (error >= 0 && (*ret_cursor = cursor_to_text(&cursor, gossip)) == nullptr)
+        error = GOSSIP_ERR_NOMEM;
+    cursor_clear(&cursor);
+    return error;
+}
+
 static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
 {
     (void)misfit;

@@ -29,6 +29,7 @@ struct gossip_history {
     size_t count;
     size_t capacity;
     size_t shown;
+    struct gossip_dot only; /* seq 0: all writes are shown. */
     struct event_copy copy;
 };
 
@@ -116,6 +117,22 @@ int gossip_history_open_with(struct gossip *gossip, const struct gossip_query *g
     return GOSSIP_OK;
 }
 
+void history_only(struct gossip_history *history, struct gossip_dot dot)
+{
+    history->only = dot;
+    for (size_t i = 0; i < history->count; i++) {
+        struct gossip_dot *head = &history->heads[i].dot;
+
+        head->seq = head->author == dot.author && head->seq >= dot.seq ? dot.seq : 0;
+    }
+}
+
+static bool is_wanted(const struct gossip_history *history, struct gossip_dot dot)
+{
+    return history->only.seq == 0 ||
+           (dot.author == history->only.author && dot.seq == history->only.seq);
+}
+
 static int seek(struct gossip_history *history, struct head *head)
 {
     struct gossip_dot dot;
@@ -123,7 +140,7 @@ static int seek(struct gossip_history *history, struct head *head)
 
     if (found < 0)
         return found;
-    if (found == 0 || dot.author != head->dot.author) {
+    if (found == 0 || dot.author != head->dot.author || !is_wanted(history, dot)) {
         head->dot.seq = 0;
         return GOSSIP_OK;
     }
@@ -166,10 +183,12 @@ static int show_next(struct gossip_history *history, struct gossip_value *value)
         if (head->dot.seq > 0 && (last == NULL || head->delivery > last->delivery))
             last = head;
     }
-    if (error < 0)
-        return error;
-    return last != NULL ? show_head(history, last, value)
-                        : gossip_values_next(history->kept, value);
+    if (error < 0 || last != NULL)
+        return error < 0 ? error : show_head(history, last, value);
+    while ((error = gossip_values_next(history->kept, value)) > 0 &&
+           !is_wanted(history, value->dot))
+        continue;
+    return error;
 }
 
 int gossip_history_next(struct gossip_history *history, struct gossip_value *ret_value,

@@ -13,6 +13,9 @@
 #include "gossip/library/handle.h"
 #include "gossip/values/key_index.h"
 
+/* So many items of the index take about as long as one event of the log. */
+static constexpr size_t ITEMS_PER_STEP = 16;
+
 struct found {
     struct gossip_dot dot;
     uint64_t hlc;
@@ -23,8 +26,10 @@ struct key_log {
     struct gossip *gossip;
     struct gossip_vclock clock; /* What the node held at the opening. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
-    char key[GOSSIP_VALUE_KEY_MAX + 1]; /* The listing goes on with this key, */
-    struct gossip_dot from;             /* and from here. */
+    struct item place;           /* In the index. */
+    size_t last;                 /* Only so many are wanted of each author; 0: all. */
+    struct gossip_vclock passed; /* These events are not among those. */
+    size_t trimmed;              /* How many were left after the others were last dropped. */
     bool is_listed;
     struct found *found;
     size_t count;
@@ -42,22 +47,21 @@ void key_log_close(struct key_log *log)
         return;
     gossip_vclock_clear(&log->clock);
     gossip_vclock_clear(&log->earlier);
+    gossip_vclock_clear(&log->passed);
     event_copy_clear(&log->copy);
     free(log->found);
     free(log);
 }
 
-int key_log_open(struct gossip *gossip, const char *prefix, size_t count_max,
+int key_log_open(struct gossip *gossip, const char *prefix, size_t last, size_t count_max,
                  struct key_log **ret_log)
 {
     struct key_log *log = malloc(sizeof(*log));
 
     if (log == NULL)
         return GOSSIP_ERR_NOMEM;
-    *log =
-        (struct key_log){.gossip = gossip, .from = {0, GOSSIP_COUNTER_MAX}, .count_max = count_max};
+    *log = (struct key_log){.gossip = gossip, .last = last, .count_max = count_max};
     memcpy(log->prefix, prefix, strlen(prefix) + 1);
-    memcpy(log->key, prefix, strlen(prefix) + 1);
     if (gossip_vclock_copy(&log->clock, &gossip->node->have) < 0) {
         key_log_close(log);
         return GOSSIP_ERR_NOMEM;
@@ -66,41 +70,69 @@ int key_log_open(struct gossip *gossip, const char *prefix, size_t count_max,
     return GOSSIP_OK;
 }
 
-static int list_next_key(struct key_log *log)
+static int by_dot_descending(const void *a, const void *b)
 {
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
-    int result = key_index_next_key(log->gossip->node, log->key, true, key);
+    const struct gossip_dot *x = &((const struct found *)a)->dot;
+    const struct gossip_dot *y = &((const struct found *)b)->dot;
 
-    if (result < 0)
-        return result;
-    log->is_listed = result == 0 || strncmp(key, log->prefix, strlen(log->prefix)) != 0;
-    if (!log->is_listed)
-        memcpy(log->key, key, strlen(key) + 1);
-    log->from = (struct gossip_dot){0, GOSSIP_COUNTER_MAX};
-    return KEY_LOG_SEARCHING;
+    if (x->author != y->author)
+        return x->author < y->author ? 1 : -1;
+    return (x->seq < y->seq) - (x->seq > y->seq);
 }
 
-static int list_next(struct key_log *log)
+/* The last events of all are among the last ones of each author. */
+static int trim(struct key_log *log)
 {
-    struct gossip_dot dot;
-    struct found *found;
-    int result = log->key[0] == '\0'
-                     ? 0
-                     : key_index_next_event(log->gossip->node, log->key, log->from, &dot);
+    size_t left = 0;
+    int error = GOSSIP_OK;
 
-    if (result <= 0)
-        return result < 0 ? result : list_next_key(log);
-    log->from = (struct gossip_dot){dot.author, dot.seq - 1};
-    if (!gossip_vclock_covers_dot(&log->clock, dot.author, dot.seq))
+    if (log->last == 0 || log->count == 0)
+        return GOSSIP_OK;
+    qsort(log->found, log->count, sizeof(*log->found), by_dot_descending);
+    for (size_t i = 0; i < log->count && error >= 0; i++) {
+        struct gossip_dot dot = log->found[i].dot;
+
+        if (left >= log->last && log->found[left - log->last].dot.author == dot.author)
+            error = gossip_vclock_raise(&log->passed, dot.author, dot.seq);
+        else
+            log->found[left++] = log->found[i];
+    }
+    log->count = log->trimmed = left;
+    return error;
+}
+
+static int add(struct key_log *log, struct gossip_dot dot)
+{
+    struct found *found;
+
+    if (!gossip_vclock_covers_dot(&log->clock, dot.author, dot.seq) ||
+        gossip_vclock_covers_dot(&log->passed, dot.author, dot.seq) ||
+        dot.seq <= log->gossip->node->authors.items[dot.author]->stored.floor)
         return KEY_LOG_SEARCHING;
     if (log->count == log->count_max)
-        return KEY_LOG_GIVEN_UP;
+        return KEY_LOG_TOO_MANY;
     found = array_reserve(log->found, &log->capacity, log->count + 1, sizeof(*found));
     if (found == NULL)
         return GOSSIP_ERR_NOMEM;
     log->found = found;
     found[log->count++] = (struct found){.dot = dot};
-    return KEY_LOG_SEARCHING;
+    return log->count > 2 * log->trimmed + ITEMS_PER_STEP ? trim(log) : KEY_LOG_SEARCHING;
+}
+
+static int list_next(struct key_log *log)
+{
+    int result = KEY_LOG_SEARCHING;
+
+    for (size_t i = 0; i < ITEMS_PER_STEP && result == KEY_LOG_SEARCHING; i++) {
+        struct gossip_dot dot;
+
+        result = key_index_next_under(log->gossip->node, log->prefix, &log->place, &dot);
+        log->is_listed = result == 0;
+        if (result <= 0)
+            return result < 0 ? result : trim(log);
+        result = add(log, dot);
+    }
+    return result;
 }
 
 static int read_stamp(struct key_log *log, struct gossip_dot dot, uint64_t *ret_hlc)

@@ -147,8 +147,10 @@ static int find_conflict(struct gossip_listing *listing)
     bool differs = false;
     int found = 0;
 
+    if (values_have_delete(listing->values))
+        return GOSSIP_CONFLICT_DELETE;
     if (values_count(listing->values) == 1)
-        return values_have_delete(listing->values) ? GOSSIP_CONFLICT_DELETE : GOSSIP_CONFLICT_NONE;
+        return GOSSIP_CONFLICT_NONE;
     *first = (struct writer){.data = first->data, .capacity = first->capacity};
     while (!differs && (found = gossip_values_next(listing->values, &value)) > 0) {
         if (value.index == 0 && value.data_size > 0) {

@@ -7,6 +7,7 @@
 #include "gossip/library/reads/reader.h"
 #include "gossip/library/reads/undo_forks.h"
 #include "gossip/sync/fetch/audit.h"
+#include "gossip/values/counter.h"
 #include "gossip/values/key_index.h"
 
 struct undo {
@@ -275,6 +276,15 @@ static int judge_repeated(struct undo *undo, const struct present *present)
     return has_concurrent || present->count > 1 ? UNDO_CHANGED : verdict;
 }
 
+static bool is_own_total(const struct undo *undo)
+{
+    uint8_t id[GOSSIP_ID_SIZE];
+
+    return counter_read_author(undo->key, id) &&
+           memcmp(id, undo->gossip->node->authors.items[undo->range.author]->stored.id,
+                  sizeof(id)) == 0;
+}
+
 /* is_written_later: the author has written the key again after the range. "Old" leaves that write
  * out too, and so would be wrong while a write of the range is still present. */
 static int judge(struct undo *undo, bool is_written_later, struct undo_step *step)
@@ -290,7 +300,9 @@ static int judge(struct undo *undo, bool is_written_later, struct undo_step *ste
     if (result < 0)
         return result;
     step->is_absent = present.count == 0;
-    if (!present.has_range && step->same.seq == 0) {
+    if (present.count > 0 && is_own_total(undo)) {
+        result = UNDO_COUNTER;
+    } else if (!present.has_range && step->same.seq == 0) {
         result = UNDO_REPLACED;
     } else if (present.has_range && (present.has_outside || is_written_later)) {
         result = UNDO_CHANGED;

@@ -43,6 +43,7 @@ enum undo_verdict {
     UNDO_CONFLICT, /* There were more old values than one node can write side by side. */
     UNDO_EXPIRING, /* The old value has a ttl, which may be over by now. */
     UNDO_UNKNOWN,  /* No old value is here, but our floor may lack it. */
+    UNDO_COUNTER,  /* The key is the author's total of a counter, which only additions may write. */
     UNDO_VERDICTS,
 };
 
