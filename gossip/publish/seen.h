@@ -36,7 +36,7 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
 
 /* Judges the condition of a write by all events here, also those of the present batch. STALE (it
  * does not hold), INVALID (the context is of another key), INDEXING, DAMAGED, IO, NOMEM. Returns
- * SEEN_ALL instead of OK if it is cheap to tell that the context spares nothing, so that the event
+ * SEEN_ALL instead of OK if there is a context. That then spares nothing, so the event
  * can be written without it. */
 enum { SEEN_ALL = 1 };
 int seen_judge(struct gossip_node *node, const struct publish_terms *terms);

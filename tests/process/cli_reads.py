@@ -119,7 +119,7 @@ class CrowdTest(SidecarFixture):
         self.assertEqual(self.ask(READER, "GET", "/v1/view")[0], 503)
         self.assertIn("too many watch or wait", self.do("status"))
         with open(self.path("errors"), "w", encoding="utf-8") as errors:
-            self.spawn(GOSSIP, "view", "--dir", self.url, "--follow", "--reconnect", env={"GOSSIP_TOKEN": READER}, stderr=errors)
+            self.spawn(GOSSIP, "view", "--dir", self.url, "--follow", "--reconnect", env={"GOSSIP_API_TOKEN": READER}, stderr=errors)
         wait_until(lambda: "too many requests watch" in "".join(self.lines("errors")), "it is told why")
 
         for _ in range(128):

@@ -20,9 +20,8 @@ enum {
     IDLE_SECONDS = 30,
     RUNS_MAX = 8, /* Of libmicrohttpd, before the node commits. */
     /* For the request line and headers. libmicrohttpd clears all of it after each request, which
-     * at 64 KiB is a tenth of the cost of a get. Clients of the sockets may rely on that size. */
-    SOCKET_MEMORY = 65536,
-    PORT_MEMORY = 32768,
+     * is a twentieth of the cost of a get. A long cursor or context can stand in the body. */
+    HEAD_MEMORY = 32768,
     /* TCP asks after so long whether the machine of a silent client is still there. */
     KEEPALIVE_SECONDS = 30,
     /* For the store, the usual places, writes that wait, and the first watchers of each socket. */
@@ -360,7 +359,7 @@ int http_open(int listener, enum api_asker asker, struct api *api, struct log *l
     http->connections = (struct connections){
         .handlers = &handlers,
         .context = http,
-        .memory = asker == API_BEARER ? PORT_MEMORY : SOCKET_MEMORY,
+        .memory = HEAD_MEMORY,
         .idle_seconds = IDLE_SECONDS,
         .lent_max = has_many ? rules->places + STREAMS_MAX + PORT_WAITS_MAX : 0,
         .may_suspend = true,

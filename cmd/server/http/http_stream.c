@@ -7,7 +7,7 @@
 #include "gossip/base/least.h"
 
 /* The rest of a connection's buffer stays untouched, so a thousand followers need little memory. */
-static constexpr size_t PART_MAX = 24576;
+static constexpr size_t PART_MAX = 16384;
 
 /* A stream being sent. */
 struct reading {

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
@@ -268,7 +269,7 @@ enum exit_code resolve_prefix(struct merging *merging, const char *prefix)
                     .taker = &settling},
         .limit = FIRST_PAGE_KEYS};
     struct ask counting;
-    enum exit_code code;
+    enum exit_code code = EXIT_OK;
     enum exit_code reported = EXIT_OK;
 
     ask_add(&settling.listing, "kind", merging->only_equal ? "equal" : nullptr);
@@ -277,8 +278,9 @@ enum exit_code resolve_prefix(struct merging *merging, const char *prefix)
     ask_add(&counting, "count", "1");
     if (!merging->tool.is_editor)
         ticker_start("resolve");
-    code = keyed_ask_lines(counting, merging->line->directory, take_total, &settling);
-    for (bool goes_on = settling.total > 0; goes_on && code == EXIT_OK;) {
+    if (isatty(STDERR_FILENO)) /* Only the bar needs the total. */
+        code = keyed_ask_lines(counting, merging->line->directory, take_total, &settling);
+    for (bool goes_on = true; goes_on && code == EXIT_OK;) {
         code = settle_page(&settling);
         goes_on = settling.count == settling.limit || settling.bytes > PAGE_BYTES;
         settling.limit =
