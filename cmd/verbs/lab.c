@@ -788,7 +788,7 @@ const struct command command_lab = {
     .group = GROUP_LAB,
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
-             "stop start restart pause resume backup restore clone put delete get prune leave "
+             "stop start restart pause resume backup restore clone put delete add get prune leave "
              "remove evict "
              "renew admit take-floor config invite gossip reboot nat move name expect "
              "topology every report",

@@ -367,7 +367,7 @@ static enum exit_code undo(struct undoing *undoing, const char *directory)
     if (code != EXIT_OK || !undoing->writes || undoing->refused == 0)
         return code;
     complain("undo: some keys are not undone; look at each with `gossip get --history KEY`, and "
-             "put the right value");
+             "write what is right");
     return EXIT_CONFLICT;
 }
 

@@ -98,6 +98,7 @@ CLUSTER_COLUMNS = {
                                    "puts/s", "etcd") for clients in cluster.CLIENTS},
     "put": Column(f"put, {cluster.MANY} clients", "puts/s", "NATS"),
     "get": Column(f"get, {cluster.MANY} clients", "gets/s", "etcd"),
+    "pruned": Column("the same with pruned keys", "gets/s", "etcd"),
     "many keys": Column("get, a million keys", "gets/s", "etcd"),
     "watch": Column("put until another node shows it", "ms", "etcd"),
     "command": Column("get as a process", "ms", "Redis"),
@@ -310,6 +311,9 @@ def of_cluster(kind: type[cluster.Cluster], **packages: str) -> Callable[[Contex
         with kind(context.programs, context.directory) as servers:
             servers.start()
             figures = servers.measure(context.sizes.shared_keys, context.sizes.work_ms)
+            if kind in (cluster.Gossip, cluster.Etcd):
+                everyday.prune(servers)
+                figures["pruned"] = servers.gets(context.sizes.shared_keys, 5 * context.sizes.work_ms)
         if kind in (cluster.Gossip, cluster.Etcd):
             node = context.kept.node(kind, context.programs, context.sizes)
             figures["many keys"] = node.gets(context.sizes.keys, context.sizes.work_ms)

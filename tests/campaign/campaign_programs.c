@@ -35,6 +35,9 @@ struct programs {
     struct known_id *ids;
     size_t id_count;
     size_t id_capacity;
+    char (*keys)[GOSSIP_VALUE_KEY_MAX + 1]; /* Those that views have shown, by their number. */
+    size_t key_count;
+    size_t key_capacity;
     struct program items[];
 };
 
@@ -76,6 +79,7 @@ void programs_destroy(struct programs *programs)
         free(program->cursor);
     }
     free(programs->ids);
+    free(programs->keys);
     free(programs);
 }
 
@@ -119,32 +123,34 @@ static struct program *open_program(struct programs *programs, unsigned number)
 
 /* ---- Views. ---- */
 
-static uint32_t number_of(const char *key)
+static uint32_t number_of(struct programs *programs, const char *key)
 {
-    char name[GOSSIP_VALUE_KEY_MAX + 1];
     uint32_t number = 0;
 
-    while (strcmp(world_key(number, name), key) != 0)
+    while (number < programs->key_count && strcmp(programs->keys[number], key) != 0)
         number++;
+    if (number == programs->key_count)
+        memcpy(ROOM_ADD(programs->keys, programs->key_count, programs->key_capacity), key,
+               strlen(key) + 1);
     return number;
 }
 
 /* Adds the values, or only those whose authors a view shows. Returns how many of all values expire,
  * or an error. */
-static int add_values(struct gossip_values *values, const struct gossip_view *view,
-                      struct counts *copy)
+static int add_values(struct programs *programs, struct gossip_values *values,
+                      const struct gossip_view *view, struct counts *copy)
 {
     struct gossip_value value = {.size = sizeof(value)};
     int expiring = 0;
     int found;
 
     while ((found = gossip_values_next(values, &value)) == 1) {
-        struct trace trace = {counts_get(copy, number_of(value.key))};
+        struct trace trace = {counts_get(copy, number_of(programs, value.key))};
 
         trace_bytes(&trace, value.data, value.data_size);
         trace_number(&trace, value.hlc);
         if (view == NULL || host_view_shows(view, value.dot.author))
-            counts_set(copy, number_of(value.key), trace.hash);
+            counts_set(copy, number_of(programs, value.key), trace.hash);
         expiring += value.ttl_ms > 0;
     }
     return found < 0 ? found : expiring;
@@ -160,7 +166,7 @@ static int compare_copy(struct programs *programs, unsigned node)
     int result = gossip_values_open(world_gossip(programs->world, node), &query, &values);
 
     if (result >= 0)
-        result = add_values(values, programs->items[node].view, &truth);
+        result = add_values(programs, values, programs->items[node].view, &truth);
     if (result >= 0 && !counts_equal(&truth, &programs->items[node].copy))
         checker_report(programs->world->checker, INVARIANT_VALUES,
                        "the view at n%u has no more changes, and other values than the node",
@@ -175,14 +181,14 @@ static int take_change(struct programs *programs, unsigned node, const struct go
     struct program *program = &programs->items[node];
 
     if (change->kind == GOSSIP_CHANGE_KEY) {
-        uint32_t key = number_of(change->key);
+        uint32_t key = number_of(programs, change->key);
 
         if (counts_get(&program->shown, key) > 0)
             checker_report(programs->world->checker, INVARIANT_VALUES,
                            "the view at n%u shows a key twice in a round", node + 1);
         counts_set(&program->shown, key, 1);
         counts_set(&program->copy, key, 0);
-        return add_values(change->values, NULL, &program->copy);
+        return add_values(programs, change->values, NULL, &program->copy);
     }
     if (change->kind == GOSSIP_CHANGE_BUSY)
         return GOSSIP_OK;

@@ -10,9 +10,9 @@
 STORY(each_socket_has_its_routes, .stores = IN_MEMORY, .seed = 1)
 {
     static const char *const allowed[] = {
-        [API_WRITER] = " publish put putMany delete ",
+        [API_WRITER] = " publish put putMany delete add ",
         [API_READER] =
-            " get keys view log watch wait clock relation peers members status live "
+            " get keys sum view log watch wait clock relation peers members status live "
             "history planUndo getMany start problems describe health readiness metrics "};
 
     open_api(story, 1, 0);

@@ -174,9 +174,15 @@ static void test_probes_and_verbs_pass_idle_connections(void **state)
     close(log[1]);
 }
 
+/* With few descriptors, streams and waits share their places. */
 static void test_verbs_pass_watchers(void **state)
 {
+    struct rlimit limit;
+
     (void)state;
+    getrlimit(RLIMIT_NOFILE, &limit);
+    limit.rlim_cur = 1024;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_int_equal(start(""), GOSSIP_OK);
     gather("a", 128, "GET /v1/view", "", "");
     assert_int_equal(ask("a", "GET /v1/wait?for=in-step&timeout_ms=0"), 503);

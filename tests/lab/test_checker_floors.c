@@ -16,6 +16,8 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/service.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/sole.h"
 
 /* Each crime begins here: n2 has put V, and n1 has replaced it by R. All three nodes have both, and
  * n1 knows that. */
@@ -236,6 +238,7 @@ static void change_kept(struct world *world, bool removes)
     assert_int_equal(floor_commit_save(n1(world), &commit), GOSSIP_OK);
     floor_commit_clear(&commit);
     kept_event_clear(&event);
+    key_index_soles(n1(world))->revision++; /* No real change of the floor leaves that as it is. */
     assert_false(world_values_agree(world));
     world_read_all(world);
 }

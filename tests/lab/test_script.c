@@ -24,7 +24,8 @@
 #define BYTES(text) text, sizeof(text) - 1
 #define A_STATEMENT                                                                                \
     "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, start, "   \
-    "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, remove, "  \
+    "pause, resume, backup, restore, clone, skew, disk, put, delete, add, get, prune, leave, "     \
+    "remove, "                                                                                     \
     "evict, renew, admit, take-floor, topology, power-loss, drift, absent-after, restorable, "     \
     "push, "                                                                                       \
     "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, access, "     \
@@ -315,11 +316,11 @@ static const struct {
     {BYTES("nodes 3\ndisk n1 fail rename\n"), "2: found rename, expected the end of the line"},
     {BYTES("nodes 3\nexpect\n"),
      "2: found the end of the line, expected converged, no-loss, no-duplicates, causal, monotonic, "
-     "clock, relation, events, deliveries, concurrent, values, same-values, pruned, member, "
+     "clock, relation, events, deliveries, concurrent, values, sum, same-values, pruned, member, "
      "latency, datagrams, output, exit, ready, healthy, store, sent or refused"},
     {BYTES("nodes 3\nexpect happiness\n"),
      "2: found happiness, expected converged, no-loss, no-duplicates, causal, monotonic, clock, "
-     "relation, events, deliveries, concurrent, values, same-values, pruned, member, latency, "
+     "relation, events, deliveries, concurrent, values, sum, same-values, pruned, member, latency, "
      "datagrams, output, exit, ready, healthy, store, sent or refused"},
     {BYTES("nodes 3\nexpect converged in 5s\n"),
      "2: found in, expected within, for, a node, or the end of the line"},

@@ -285,7 +285,7 @@ class ConnectionsTest(SidecarFixture):
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(1024, hard), hard))
         self.up()
-        self.assertEqual(self.metric("process_max_fds"), min(4096, hard))
+        self.assertEqual(self.metric("process_max_fds"), min(8192, hard))
 
     def test_connections_without_a_token_give_way(self):
         self.up()

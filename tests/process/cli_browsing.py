@@ -174,12 +174,12 @@ class ResolveTest(BrowsingFixture):
         self.assertEqual(self.keys("--kind", "delete"), ["p/revoked"])
 
     def test_what_it_leaves_alone(self):
-        total = "n/" + "0" * 32
-        for key, *values in (total, "117", "16"), ("revoked", None, "rw", "rw"):
+        total = "n/" + self.one("a", "status")["author_id"]
+        for key, *values in (total, "117", "16"), ("revoked", None, "rw", "rw"), ("score/" + "0" * 32, "1", "2"):
             self.conflict(key, *values)
         self.assertEqual((self.keys("--kind", "delete"), self.keys("--kind", "equal")), (["revoked"], []))
         self.check(self.call("a", "resolve", "revoked", "--equal"), CONFLICT, err="a delete stands beside")
-        self.assertEqual(self.do("a", "resolve", "--prefix", "", "--newest"), "2 keys: 0 written, 2 skipped, 0 failed\n")
+        self.assertEqual(self.do("a", "resolve", "--prefix", "", "--newest"), "3 keys: 1 written, 2 skipped, 0 failed\n")
 
     def test_undo_writes_all_values_or_none(self):
         self.conflict("k", "loser", "w" * 2000)
@@ -192,6 +192,17 @@ class ResolveTest(BrowsingFixture):
         rows = f"k\t1\t\tif-match={context}\nk\t2\t\tbeside={context}\n"
         for status in 200, 412:
             self.assertEqual((self.request("a", "/v1/values?conditions=1", "PUT", rows).status, self.values("k")), (status, ["2", "1"]))
+        self.assertEqual(self.request("a", "/v1/values?conditions=1", "PUT", rows.split("\n")[1]).status, 400)
+
+    def test_undo_refuses_too_many_values(self):
+        line = {"key": "k", "values": [{"dot": f"x:{number + 1}", "data": str(number)} for number in range(65)]}
+        self.do("a", "load", "-", stdin=json.dumps(line).encode() + b"\n")
+        self.assertIn("more than 64 values", self.do("a", "undo", self.do("a", "delete", "k").strip()))
+
+    def test_load_drops_no_value_in_silence(self):
+        line = {"key": "k", "values": [{"dot": f"x:{number + 1}", "data": str(number)} for number in range(66)]}
+        result = self.call("a", "load", "-", stdin=json.dumps(line).encode() + b"\n")
+        self.assertEqual(result.code == OK, len(self.values("k")) == 66, result)
 
     def test_one_key(self):
         self.conflict("k", "1", "2")

@@ -78,14 +78,15 @@ ROWS = {
     # These need no node, and are tried where the directory does not matter.
     "dev":      (None,) * 9, # It makes its own nodes, and runs until it is told to end: cli_dev.py
     "announce": (None,) * 9, # It too runs until then, and waits for its node: cli_announce.py
+    "edit":     (None,) * 9, # It needs an editor, and reads and writes as resolve does: cli_browsing.py
     "lab":      (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "help":     (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
 }
-ROWS.update(dict.fromkeys(["put", "delete", "resolve", "load", "undo", "prune"], ROWS["publish"]))
+ROWS.update(dict.fromkeys(["put", "delete", "resolve", "load", "undo", "prune", "add"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
 ROWS["restore"] = ROWS["compact"] = ROWS["verify"]
-ROWS.update(dict.fromkeys(["get", "keys", "view", "members"], ROWS["log"]))
+ROWS.update(dict.fromkeys(["get", "keys", "view", "members", "sum"], ROWS["log"]))
 ROWS["bootstrap"] = ROWS["log"]
 ROWS["page"] = ROWS["status"][:-3] + (NO, NO, INPUT_OUTPUT)  # The node serves none.
 ROWS.update(dict.fromkeys(["top", "invite", "dismiss"], ROWS["status"]))
@@ -100,6 +101,8 @@ ARGUMENTS = {
     "publish": ["x"],
     "put": ["k", "x"],
     "get": ["k"],
+    "add": ["n", "1"],
+    "sum": ["n"],
     "delete": ["other"],
     "resolve": ["k", "--with", "cat"],
     "load": ["/dev/null"],

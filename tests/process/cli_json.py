@@ -40,6 +40,8 @@ RUNNING = [
     ("view", "none/", ["reset", "current"]),
     ("load", "-", ["keys written skipped rows"]),
     ("resolve", "k --with cat", ["dot unchanged"]),
+    ("add", "n 1", ["dot"]),
+    ("sum", "n", ["key sum"]),
     ("put", "--received-by 1 k v", ["dot received_by"]),
     ("delete", "k", ["dot"]),
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
@@ -53,7 +55,7 @@ RUNNING = [
                     "standing epochs cuts held peers progress outruns_budget alarms keys conflicts count_age_ms "
                     "strangers restorable leaving datagrams counters budgets disk floor pruning renewals "
                     "renewals_held transport joins verdict running_ms push_limit holds_cluster_key volume"]),
-    ("top", "", ["node version started_ms time_ms summary problems warnings verdict kept files limit rates members authors clock next sample events"]),
+    ("top", "", ["node version started_ms time_ms summary problems warnings verdict kept keys conflicts files limit rates members authors clock next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),
     ("backup", "COPY", ["backup done"]),
@@ -144,10 +146,10 @@ class JsonTest(CommandFixture):
                         stdin=gossip("invite", "--dir", third).out)
         self.hold("init", [json.loads(joined.out)], ["node key cluster dir cluster_key"])
         tried |= self.run_all([("leave", "", ["dot received_by indirect"])], self.start(self.init("n5")).directory)
-        # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork.
+        # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork or an editor.
         with_json = {verb for verb in re.findall(r"(?m)^## ([a-z-]+)$", (TREE / "docs/reference/cli.md").read_text(
             encoding="utf-8")) if "- `--json`: " in section_of(verb)}
-        self.assertEqual(with_json - tried, {"init", "join", "dev", "proof", "lab", "admit", "take-floor"})
+        self.assertEqual(with_json - tried, {"init", "join", "dev", "edit", "proof", "lab", "admit", "take-floor"})
 
     def test_dev(self):
         process = subprocess.Popen([GOSSIP, "dev", "--json", "2"], stdout=subprocess.PIPE,

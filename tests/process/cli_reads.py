@@ -123,12 +123,19 @@ class CrowdTest(SidecarFixture):
         wait_until(lambda: "too many requests watch" in "".join(self.lines("errors")), "it is told why")
 
         for _ in range(128):
-            self.send(READER, "GET /v1/wait?for=clock&clock=n1:99&timeout_ms=60000")
+            self.send(READER, "GET /v1/wait?clock=n1:99&timeout_ms=60000")
         wait_until(lambda: self.metric("gossip_api_watchers") == 1024 + 128, "they wait")
-        self.assertEqual([self.ask(token, "GET", "/v1/wait?for=up")[0] for token in (READER, WRITER)], [503, 200])
+        self.assertEqual([self.ask(token, "GET", "/v1/wait?for=caught-up")[0] for token in (READER, WRITER)], [503, 200])
         self.assertEqual(self.ask(FLAGS, "PUT", "/v1/value?key=flag/a", "second")[0], 200)
         for follower in followers:
             self.read_until(follower, b"second")
+
+    def test_readers_leave_room_for_writers(self):
+        self.up()
+        for _ in range(70):
+            self.send(READER, "POST /v1/values/get", b"Content-Length: 1000000\r\n\r\n" + b"a" * 100000)
+        wait_until(lambda: self.metric('gossip_api_unread_bytes{socket="api"}') == 33 * 1000000, "they have half")
+        self.assertEqual(self.ask(WRITER, "PUT", "/v1/values", f"k\t{'v' * 1000}\n" * 200)[0], 200)
 
     def test_unfinished_uploads(self):
         def stall(token, count):

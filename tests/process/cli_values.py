@@ -222,7 +222,7 @@ class ValuesTest(CommandFixture):
             self.assertEqual(self.do("keys", "a/", "--limit", "2"), b"a/1\na/3\n")
             self.assertEqual(self.do("keys", "a/", "--limit", "2", "--after", "a/3"), b"a/4\n")
             self.assertEqual(self.do("keys", "c"), b"")
-            self.assertEqual(self.lines("keys", "--conflicts"), [{"key": "a/4", "count": 2}])
+            self.assertEqual(self.lines("keys", "--conflicts"), [{"key": "a/4", "count": 2, "conflict": "different"}])
             self.node.end()
 
     def test_copies_keep_values(self):

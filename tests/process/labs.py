@@ -50,6 +50,7 @@ EXPECTATIONS = {
     "deliveries n1..n3 6": "deliveries n1..n3 <= 5",
     "concurrent 1": "concurrent 0",
     'values n1 n2 "k" "new"': 'values n3 "k" "new"',
+    'sum n1 "none" 0': 'sum n1 "none" 1',
     "pruned n1 1": "pruned n2 1",
     "member n4 active on n1": "member n4 left on n1",
     "member n3 n4 unknown on n5": "member n4 unknown on n1",

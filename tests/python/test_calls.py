@@ -43,7 +43,7 @@ def test_a_context_keeps_what_was_not_read(node):
     node.put("cart", b"lamp", context=read.context)
     node.delete("cart", context=read.context)
     both = node.get("cart")
-    assert (both.data, both.all) == (b"lamp", [b"lamp", b"pen"])
+    assert (both.newest, both.all) == (b"lamp", [b"lamp", b"pen"])
     assert view["cart"] == both
     node.put("cart", b"both", context=both.context)
     assert view["cart"].all == [b"both"]
@@ -378,7 +378,7 @@ def test_authors_and_times(place, node):
     written = {event.data: (event.author, event.time) for event in take(node.events(), 3)[0]}
     for value in view["k"], node.get("k"):
         assert list(zip(value.authors, value.times)) == [written[data] for data in value.all]
-        assert value.author == value.data.decode() and began < value.time <= datetime.now(timezone.utc)
+        assert value.author == value.newest.decode() and began < value.time <= datetime.now(timezone.utc)
         assert value == gossip_node.Value(value.all, value.context)
 
 

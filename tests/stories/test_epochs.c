@@ -417,7 +417,7 @@ STORY(short_cursor_on_another_branch, .stores = ON_SQLITE, .seeds = 2, .has_bare
     struct world *world = story_begin(story, 4);
     struct author *first;
     struct seen seen = {0};
-    struct publish_terms terms = {0};
+    struct publish_terms terms = {.has_seen = true};
     struct gossip *n4 = world_gossip(world, 3);
     char *token;
 
@@ -441,6 +441,7 @@ STORY(short_cursor_on_another_branch, .stores = ON_SQLITE, .seeds = 2, .has_bare
         assert_int_equal(seen_resolve(n4->node, &terms, &seen),
                          is_other ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK);
         first->stored.head_hash[0] ^= 1;
+        n4->node->floor.marks.taken++; /* Only a floor puts one branch in the place of another. */
     }
     first = n4->node->authors.items[story_author(world, 3, 1)];
     for (int is_other = 0; is_other < 2; is_other++) {

@@ -165,7 +165,7 @@ static void assert_right(const struct question *question, const struct undo_step
         is_among = is_among || history_has_payload(writes.events[i], old.data, old.data_size);
     }
     free(writes.events);
-    assert_true(old.count == 0 ? values == 0 : is_among && (values == 1 || may_lack));
+    assert_true(old.count == 0 ? values == 0 : is_among && (values == old.count || may_lack));
     met.puts_of_lacking += may_lack && step->verdict == UNDO_PUT;
 }
 
@@ -386,8 +386,9 @@ static void judge_any_history(void)
 {
     if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
         return;
+    /* No history here has 65 values of a key, or a counter. cli_browsing.py has both. */
     for (unsigned i = 0; i < UNDO_VERDICTS; i++)
-        assert_true(met.verdicts[i] > 0);
+        assert_true(met.verdicts[i] > 0 || i == UNDO_CONFLICT || i == UNDO_COUNTER);
     for (unsigned i = 0; i <= UNDO_FORKED; i++)
         assert_true(met.obstacles[i] > 0);
     assert_true(met.puts_of_lacking > 0 && met.repeats > 0);

@@ -96,7 +96,7 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
         !api_is_set(request, "dump") && !api_argument(request, "timeout_ms") &&
         !host_has_never_had_values(api->options.gossip))
         return false;
-    if (!watchers_have_room(api, request, WATCHER_WAIT, response)) {
+    if (!api_has_room(api, request, WATCHER_WAIT, response)) {
         if (may_answer)
             api_response_clear(response);
         return !may_answer;

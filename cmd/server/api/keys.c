@@ -58,6 +58,8 @@ static int add_json(struct keys *keys, const struct gossip_listed *listed, struc
     }
     if (listed->conflict)
         json_put_string(line, "conflict", kinds[listed->conflict]);
+    if (listed->conflict && host_is_total(stream->api->options.gossip, listed->key))
+        json_put_flag(line, "total", true);
     json_close_line(line);
     return error < 0 ? error : 1;
 }

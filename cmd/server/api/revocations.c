@@ -74,7 +74,7 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
     response->body = response->notice = (struct text){0};
     host_ask_members(subject->gossip);
     /* The change is made. So if the request cannot wait, it is answered at once. */
-    wait = api->ends || !watchers_have_room(api, request, WATCHER_WAIT, &refusal)
+    wait = api->ends || !api_has_room(api, request, WATCHER_WAIT, &refusal)
                ? NULL
                : api_wait_open(api, request, &refusal);
     api_response_clear(&refusal);

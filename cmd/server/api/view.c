@@ -266,8 +266,7 @@ void api_handle_view(struct api *api, const struct subject *subject,
     int error;
 
     if (!api_read_prefix(request, "prefix", &query.key, response) ||
-        (!api_is_set(request, "dump") &&
-         !watchers_have_room(api, request, WATCHER_STREAM, response)))
+        (!api_is_set(request, "dump") && !api_has_room(api, request, WATCHER_STREAM, response)))
         return;
     query.key = query.key ? query.key : "";
     /* So that the answer says why, if there are no values to show yet. */

@@ -504,7 +504,7 @@ void api_handle_wait(struct api *api, const struct subject *subject,
 {
     /* Once the node has left, `gossip leave` must come to its end. */
     bool has_room = (request->is_verb && host_departure(subject->gossip).seq > 0) ||
-                    watchers_have_room(api, request, WATCHER_WAIT, response);
+                    api_has_room(api, request, WATCHER_WAIT, response);
     struct api_wait *wait = has_room ? api_wait_open(api, request, response) : NULL;
     uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 

@@ -440,7 +440,7 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     const char *prefix;
     int error;
 
-    if (!watchers_have_room(api, request, WATCHER_STREAM, response) ||
+    if (!api_has_room(api, request, WATCHER_STREAM, response) ||
         !api_read_prefix(request, "key", &prefix, response) ||
         !api_read_token(request, "after", &after, response) ||
         !(watch = api_stream_open(api, request, &kind, response))) {

@@ -40,8 +40,8 @@ static struct watcher_group *group_of(struct watchers *watchers, const struct ap
     return empty;
 }
 
-bool watchers_have_room(struct api *api, const struct api_request *request, enum watcher_kind kind,
-                        struct api_response *response)
+const char *watchers_refuse(struct api *api, const struct api_request *request,
+                            enum watcher_kind kind)
 {
     struct watchers *watchers = &api->watchers;
     bool is_stream = kind == WATCHER_STREAM;
@@ -52,13 +52,11 @@ bool watchers_have_room(struct api *api, const struct api_request *request, enum
         (!is_stream && all - watchers->streams[request->asker].count >= PORT_WAITS_MAX);
 
     if (!is_full && (all < WATCHERS_FIRST + more || watchers_count(watchers) < watchers->spare))
-        return true;
+        return nullptr;
     api->shares[request->asker].full[SHARE_WATCHERS]++;
     watchers->refused_ms = now_ms();
-    api_answer_error(response, 503, EXIT_NO, "too many requests watch or wait already",
-                     is_full ? "end one of them, or use another socket or node"
-                             : "end one of them, or let the node open 8192 files (ulimit -n)");
-    return false;
+    return is_full ? "end one of them, or use another socket or node"
+                   : "end one of them, or let the node open 8192 files (ulimit -n)";
 }
 
 struct watcher_group *watchers_enter(struct api *api, const struct api_request *request,
@@ -70,12 +68,4 @@ struct watcher_group *watchers_enter(struct api *api, const struct api_request *
     group->count++;
     ++*group->all;
     return group;
-}
-
-void watchers_leave(struct watcher_group *group)
-{
-    if (!group)
-        return;
-    group->count--;
-    --*group->all;
 }

@@ -34,14 +34,21 @@ struct watchers {
     uint64_t refused_ms; /* When one was last refused; 0: never. */
 };
 
-/* Whether there is room for one more. Returns false if it has answered with an error. */
-bool watchers_have_room(struct api *api, const struct api_request *request, enum watcher_kind kind,
-                        struct api_response *response);
+/* NULL if there is room for one more. Otherwise it notes a refusal, and returns a hint. */
+const char *watchers_refuse(struct api *api, const struct api_request *request,
+                            enum watcher_kind kind);
 
 /* Counts one more, until watchers_leave() gets the result. That allows NULL. */
 struct watcher_group *watchers_enter(struct api *api, const struct api_request *request,
                                      enum watcher_kind kind);
-void watchers_leave(struct watcher_group *group);
+
+static inline void watchers_leave(struct watcher_group *group)
+{
+    if (!group)
+        return;
+    group->count--;
+    --*group->all;
+}
 
 size_t watchers_count(const struct watchers *watchers);
 

@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <sys/socket.h>
 
+#include "cmd/server/api/tokens.h"
 #include "gossip/base/crypto.h"
 
 enum {
@@ -89,6 +90,9 @@ static bool find_room(struct exchange *exchange, const struct request_part *part
 {
     struct share *share = http_share(exchange->http);
     size_t total = exchange->size + part->size;
+    const struct permit *permit = exchange->caller->permit;
+    /* Readers send keys and cursors, and must leave room for the writers at their port. */
+    size_t room = permit && !permit->may_write ? SHARE_BYTES_MAX / 2 : SHARE_BYTES_MAX;
     struct api_response refusal = {};
     const char *length;
     bool may;
@@ -100,7 +104,7 @@ static bool find_room(struct exchange *exchange, const struct request_part *part
     api_response_clear(&refusal);
     length = connection_header(exchange->connection, "Content-Length");
     total = most(total, least(length ? strtoull(length, NULL, 10) : 0, API_BODY_MAX));
-    if (!may || share->bytes - exchange->held_body + total >= SHARE_BYTES_MAX)
+    if (!may || share->bytes - exchange->held_body + total >= room)
         return false;
     share->bytes += total - exchange->held_body;
     exchange->held_body = total;
@@ -111,6 +115,10 @@ void body_refuse_unkept(struct exchange *exchange, const struct request_part *pa
 {
     if (!may_send(exchange, part, &exchange->response))
         return;
+    if (exchange->size > API_BODY_MAX) {
+        refuse_body(&exchange->response);
+        return;
+    }
     http_share(exchange->http)->full[SHARE_BYTES]++;
     api_answer_error(&exchange->response, 503, EXIT_TIMED_OUT,
                      "too many large requests and answers are under way at this socket; nothing "

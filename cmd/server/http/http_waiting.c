@@ -163,7 +163,9 @@ static void make_way(struct http *http, uint64_t now)
         const struct api_response *response = &at->response;
 
         if (http->giving_way >= http->connections.lobby.count ||
-            http->connections.lobby.is_patient || http->slow_writes <= http->connections.lent_max)
+            http->connections.lobby.is_patient ||
+            http->slow_writes <=
+                least(http->connections.lent_max, http->connections.lobby.rules->places))
             return;
         if (!at->is_slow_write || !response->is_conditional || at->caller->gives_way ||
             !conditions_withdraw(http->api->options.gossip, response->ticket,

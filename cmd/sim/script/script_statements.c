@@ -773,7 +773,8 @@ void reader_read_statement(struct script_reader *reader, struct statement *state
         reader_refuse(
             reader, token,
             "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
-            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
+            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, add, get, "
+            "prune, "
             "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
             "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
             "run, config, reboot, nat, access, move, name, invite, gossip, restart, wait, slowdown "

@@ -169,10 +169,21 @@ static enum exit_code request_batch(struct batcher *batcher, struct text *ret_an
     return code;
 }
 
+/* A delete cannot name all the later writes of its key. They have replaced the listed value. */
+static void tell_spared(const char *key)
+{
+    struct text name = {};
+
+    text_add_quoted(&name, key);
+    complain("%s was written many times meanwhile, and stays", room_text(&name));
+    text_clear(&name);
+}
+
 /* Takes a line for each row. Only the rows that must be repeated alone still wait afterwards. */
 static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit_code of_request)
 {
     enum exit_code code = EXIT_OK;
+    bool has_failed_condition = false; /* Of the last row that follows none. */
     bool is_taken = true;
     size_t left = 0;
 
@@ -180,10 +191,17 @@ static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit
         const struct batcher_item *item = &batcher->items[i];
         const char *line = lines ? strsep(&lines, "\n") : "";
 
-        if (begins(line, UNMET) && item->row.follows)
+        if (!item->row.follows)
+            has_failed_condition = begins(line, UNMET) && item->row.condition != GOSSIP_ALWAYS;
+        if (begins(line, UNMET) && item->row.follows && has_failed_condition)
             continue;
+        if (begins(line, UNMET) && batcher->has_seen_deletes) {
+            tell_spared(item->row.key);
+            continue;
+        }
         if (begins(line, UNMET) && item->row.condition == GOSSIP_ALWAYS) {
-            batcher->items[left++] = *item;
+            batcher->items[left] = *item;
+            batcher->items[left++].row.follows = false;
         } else if (code == EXIT_OK) {
             batcher->failed_tag = item->tag;
             code = take_line(batcher, item, line, of_request);
@@ -209,6 +227,8 @@ static enum exit_code send_together(struct batcher *batcher, size_t first, size_
     code = request_batch(batcher, &answer);
     if (answer.size > 0 || code == EXIT_OK)
         code = take_lines(batcher, answer.data, code);
+    for (size_t i = 0; i < batcher->count && code == EXIT_OK; i++)
+        code = send_alone(batcher, &batcher->items[i], 0);
     batcher->items -= first;
     batcher->count = all;
     text_clear(&answer);

@@ -12,7 +12,6 @@
 #include "cmd/verbs/common/preview.h"
 #include "cmd/verbs/common/undo_hint.h"
 #include "gossip/base/least.h"
-#include "gossip/values/counter.h"
 
 /* A page ends early if its values take more. */
 static constexpr size_t PAGE_BYTES = 16 << 20;
@@ -92,13 +91,7 @@ static enum exit_code take_result(void *taker, const struct batcher_result *resu
 /* Neither of two totals is right, if each has an addition that the other lacks. */
 static bool is_total(const struct json_values *values)
 {
-    uint8_t id[GOSSIP_ID_SIZE];
-    bool is_one = counter_read_author(values->key, id);
-    int64_t total;
-
-    for (size_t i = 0; i < values->count && is_one; i++)
-        is_one = counter_read_total(values->items[i].data, values->items[i].size, &total);
-    return is_one && !merging_repeats(values, values->items->data, values->items->size);
+    return values->is_total && !merging_repeats(values, values->items->data, values->items->size);
 }
 
 static enum exit_code show_plan(const struct settling *settling, const struct conflict *conflict,
@@ -120,7 +113,7 @@ static enum exit_code show_plan(const struct settling *settling, const struct co
     } else {
         preview_begin_line(&text, action, conflict->values.key);
         preview_add_values(&text, &conflict->values, false);
-        text_add(&text, is_put ? " -> " : ", beside a delete");
+        text_add(&text, is_put ? " -> " : conflict->values.has_delete ? ", beside a delete" : "");
         if (is_put)
             preview_add_values(&text, &(struct json_values){&merged, 1}, false);
         text_add(&text, "\n");
@@ -167,7 +160,7 @@ static enum exit_code settle(struct settling *settling, struct conflict *conflic
     ticker_count("keys", settling->keys++, settling->total);
     if (is_total(values)) {
         skip(settling, values->key, "is a total of a counter");
-        return EXIT_OK;
+        return merging->only_checks ? show_plan(settling, conflict, "skip") : EXIT_OK;
     }
     code = merge(merging, conflict);
     if (code == EXIT_NO && !merging->tool.is_interrupted)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "gossip/base/options.h"
+#include "gossip/library/handle.h"
 #include "gossip/values/counter.h"
 
 /* Totals may leave the range of 64 bits and come back, in whatever order they are read. */
@@ -71,4 +72,11 @@ int gossip_sum(struct gossip *gossip, const struct gossip_query *given, int64_t 
         return result < 0 ? result : GOSSIP_ERR_LIMIT;
     *ret_sum = sum.low;
     return GOSSIP_OK;
+}
+
+bool host_is_total(const struct gossip *gossip, const char *key)
+{
+    uint8_t id[GOSSIP_ID_SIZE];
+
+    return counter_read_author(key, id) && authors_find(&gossip->node->authors, id) != NO_AUTHOR;
 }
