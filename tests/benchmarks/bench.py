@@ -109,7 +109,7 @@ class Bench(unittest.TestCase):
         self.assertIn("gossip: without one order", tables)
         own = [figure for figure in json.loads(out.read_bytes())["figures"]
                if figure["system"] == "gossip" and figure["median"] > 0]
-        self.assertEqual(len(own), 9)
+        self.assertEqual(len(own), 10)
         chart = ElementTree.fromstring(subprocess.check_output(
             [sys.executable, "-B", ROOT / "tests/benchmarks/chart.py", out]))
         self.assertLessEqual({figure["figure"] for figure in own}, set(chart.itertext()))

@@ -244,14 +244,16 @@ class ProxyTest(Fixture):
         self.check(call(READER, f"http://{address}", "wait", "up", "--timeout", "0"), OK)
 
     def test_only_reconnect_outlasts_a_busy_node(self):
+        self.allow_many_connections()
         self.up()
         self.do("put", "k", "v1")
-        streams = [self.connect() for _ in range(128)]
-        self.assertEqual({self.begin(READER, "GET", "/v1/watch", connection=one).status for one in streams}, {200})
+        connections = [self.connect() for _ in range(1024)]
+        streams = [self.begin(READER, "GET", "/v1/watch", connection=one) for one in connections]
+        self.assertEqual({stream.status for stream in streams}, {200})
         for words in ["watch"], ["view", "--follow"]:
             self.check(call(READER, self.url, *words), NO, err="too many")
             self.assertIn("is busy", self.follow(self.url, *words, "--reconnect").stderr.readline())
-        for stream in streams:
+        for stream in streams + connections:
             stream.close()
         self.await_shown("v1", "watch", "view")
 

@@ -734,7 +734,8 @@ class DiskTest(RetentionFixture):
             wait_until(lambda name=name: self.call(name, "put", name, "last").code == 0, "writes")
         for name, other in "ab", "ac", "ba", "ca", "bc", "cb":
             self.follow(name, other)
-        wait_until(lambda: len({self.do(name, "keys", "--json") for name in nodes}) == 1, "all have the same keys")
+        # A delete beside a put is no longer listed once it is pruned, so the kinds of conflict may differ.
+        wait_until(lambda: len({self.do(name, "keys", "--values") for name in nodes}) == 1, "all have the same keys")
         connections = [Connection(self.path(name)) for name in nodes]
         for number in range(keys):
             values = []

@@ -183,10 +183,10 @@ class UsersTest(Fixture):
 
     def test_every_route(self):
         self.share()
-        reading = {"value", "keys", "view", "log", "watch", "wait", "clock", "relation", "peers", "members", "history", "undo",
+        reading = {"value", "keys", "sum", "view", "log", "watch", "wait", "clock", "relation", "peers", "members", "history", "undo",
                    "status", "live", "start", "problems", "openapi.json", "/healthz", "/readyz", "/metrics"}
         writing = {("post", "/v1/events"), ("put", "/v1/value"), ("put", "/v1/values"), ("put", "/v1/values.json"),
-                   ("delete", "/v1/value")}
+                   ("delete", "/v1/value"), ("post", "/v1/add")}
         for path, methods in json.load(self.request("a", "GET", "/v1/openapi.json"))["paths"].items():
             for method in methods:
                 reads = method == "get" and (path.removeprefix("/v1/") in reading or
@@ -201,9 +201,10 @@ class UsersTest(Fixture):
         self.check(self.call("w", "stop"), PERMISSION)
 
     def test_each_socket_has_its_own_watchers(self):
+        self.allow_many_connections()
         self.share()
-        self.assertEqual([self.request("r", "GET", "/v1/view").status for _ in range(129)],
-                         [200] * 128 + [503])
+        views = [self.request("r", "GET", "/v1/view") for _ in range(1025)]
+        self.assertEqual([view.status for view in views], [200] * 1024 + [503])
         self.assertEqual(self.request("a", "GET", "/v1/watch").status, 200)
 
     def test_directories_that_do_not_fit(self):

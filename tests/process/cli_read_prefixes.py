@@ -23,7 +23,7 @@ import gossip_node  # pylint: disable=wrong-import-position
 
 LIMITED = secrets.token_hex(16)
 FOREIGN = "hidden"  # Each foreign key, value and event has this word, and no request does.
-OPEN = set("get getMany history planUndo keys view log watch wait clock relation start status describe health readiness "
+OPEN = set("get getMany history planUndo keys sum view log watch wait clock relation start status describe health readiness "
            "put delete putMany".split())
 TEXTS = ["1", "0", "now", "n1", "b", "b:1..b:3", "n1:1", "b:2", "1h", "", "h", "price/", "price", "cart/", "caught-up"]
 

@@ -6,7 +6,6 @@ usage: cli_reads.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose test
 
 import json
 import random
-import resource
 import socket
 import sys
 import unittest
@@ -107,10 +106,7 @@ class CrowdTest(SidecarFixture):
         return next(int(line.split()[-1]) for line in self.ask(WRITER, "GET", "/metrics")[1].splitlines() if line.startswith(name))
 
     def test_a_thousand_followers(self):
-        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        if 0 <= hard < 4096:
-            self.skipTest("the system allows fewer than 4096 descriptors")
-        resource.setrlimit(resource.RLIMIT_NOFILE, (4096, hard))
+        self.allow_many_connections()
         self.up()
         self.do("put", "flag/a", "first")
         followers = [self.send(READER, "GET /v1/view?prefix=flag/") for _ in range(1024)]

@@ -118,17 +118,18 @@ class SetAnswersTest(CommandFixture):
         self.assertEqual(len(self.asked("log", INPUT_OUTPUT, answer("half\n", missing=1))), 1)
 
     def test_prefix_deletes_only_what_was_listed(self):
-        listed = "".join('{"key":"%s","count":1,"values":[],"context":"c%s"}\n' % (key, key) for key in "ab")
+        listed = "\tcursor\na\nb\n"
         written = answer('{"dot":"n1:1"}\n')
-        for not_batched in [answer('{"error":"the condition does not hold"}\n', 412, 5)]:
-            batch, *asked = self.asked("delete --all --received-by 1", OK, answer(listed),
-                                       not_batched, written, written)[1:]
-            self.assertEqual(batch["body"], b"a\t\\N\t\tif-match=ca\n")
-            self.assertEqual([(each["key"], each["context"], each.get("if"), each.get("received_by")) for each in asked],
-                             [("a", "ca", None, None), ("b", "cb", None, "1")])
+        batch, last = self.asked("delete --all --received-by 1", OK, answer(listed), written, written)[1:]
+        self.assertEqual((batch["body"], batch["seen"], batch["seen_deletes"]), (b"a\t\\N\n", "cursor", "1"))
+        self.assertEqual((last["key"], last["seen"], last.get("seen_own"), last["received_by"]), ("b", "cursor", None, "1"))
+        stale = answer('{"error":"the condition does not hold"}\n', 412, 5)
+        result = gossip(*self.command("delete --all", answer(listed), stale, written))
+        self.assertEqual((result.code, result.out, "a was written many times" in result.err), (OK, b"n1:1\n", True))
+        self.assertEqual(len(self.asked("delete --all", NO, answer("a\nb\n"))), 1, "without a cursor, it deletes nothing")
         self.assertEqual(len(self.asked("delete --all", NO, answer(listed), refusal(507, NO))), 2)
         self.assertEqual(len(self.asked("delete --all", INPUT_OUTPUT, answer(listed, missing=1))), 1)
-        self.assertNotEqual(gossip(*self.command("delete --all", answer(listed + "nonsense\n"))).code, OK)
+        self.assertNotEqual(gossip(*self.command("delete --all", answer(listed + "no\\ key\n"))).code, OK)
         self.assertEqual(len(self.server.asked), 1)
 
     def test_undo_writes_only_a_whole_plan_and_with_conditions(self):
@@ -192,11 +193,9 @@ class SetAnswersTest(CommandFixture):
             self.assertRegex(out, printed if ends else done)
 
     def test_batches_with_conditions_get_the_limit(self):
-        listed = answer("".join('{"key":"%s","count":1,"values":[],"context":"c"}\n' % key for key in "ab"))
-        for line, first in ("delete --all", listed), ("undo n1:2 --yes", self.two_old_values()):
-            for option, limit in ("", None), (" --timeout 30s", "30000"):
-                asked = self.asked(line + option, NO, first, refusal(507, NO))
-                self.assertEqual(asked[1].get("timeout_ms"), limit, line)
+        for option, limit in ("", None), (" --timeout 30s", "30000"):
+            asked = self.asked("undo n1:2 --yes" + option, NO, self.two_old_values(), refusal(507, NO))
+            self.assertEqual(asked[1].get("timeout_ms"), limit)
 
     def test_eviction_fetches_first(self):
         asked = self.asked("evict n2", OK, answer("1\n"), answer(), answer("1\n"))

@@ -152,13 +152,17 @@ class UndoTest(MembersFixture):
         self.do("a", "put", "--context", none, "changed", "beside")
         before = self.held("a")
         *steps, summary = self.lines("a", "undo", wrong)
-        self.assertEqual([step.get("reason", step["action"]) for step in steps], [step["key"] for step in steps])
-        self.assertEqual(summary, {"keys": 7, "planned": 2, "written": 0, "skipped": 2, "refused": 3})
+        self.assertEqual([step.get("reason", step["action"]) for step in steps],
+                         [step["key"].replace("conflict", "put") for step in steps])
+        self.assertEqual(summary, {"keys": 7, "planned": 3, "written": 0, "skipped": 2, "refused": 2})
         self.assertRegex(self.do("a", "undo", wrong, "--key", "p"), r"^put +put +wrong -> \\x1b\[2J \(a:1\)\n1 key")
         self.assertEqual(self.held("a"), before)
         result = self.call("a", "undo", wrong, "--yes")
         self.check(result, CONFLICT)
-        self.assertRegex(result.out, rb"^refuse +conflict .*other \(a:6\).*\nrefuse +changed .*\nrefuse +ttl .*\n7 keys: 2 written")
+        self.assertRegex(result.out, rb"^refuse +changed .*\nrefuse +ttl .*\n7 keys: 3 written")
+        self.assertEqual([value["data"] for value in json.loads(self.call("a", "get", "--json", "conflict").out)["values"]],
+                         ["other", "\x1b[2J"])
+        self.do("a", "put", "conflict", "wrong")
         del before["delete"]
         self.assertEqual(self.held("a"), before | {"put": "\\x1b[2J"})
 

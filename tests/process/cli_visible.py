@@ -131,7 +131,7 @@ class HelpTest(Fixture):
                              ("monitor", "`gossip top`"), ("kv list", "`gossip keys`"), ("view --prefix k", "its argument"),
                              ("delete -recurse k", "is --prefix"), ("watch --prefix k", "is --key"), ("log --prefix k", "is --key"),
                              ("undo --prefix k", "is --key"), ("invite --prefix k", "is --writes"), ("keys -recurse k", "its argument"),
-                             ("watch k/", "[--key PREFIX]"), ("publish deploy v1", "quotes"),
+                             ("watch k/", "--key k/"), ("publish deploy v1", "quotes"),
                              ("leader", "lists them"), ("laeve", "`gossip help leave`"), ("force-leave", "`gossip help remove`"),
                              ("evcit", "`gossip help evict`"), ("frobnicate", "lists them"), ("put k -d", "put `--`"), ("status --json=1", "needs no value"),
                              ("x" * 5000, "there is no verb")]:

@@ -221,7 +221,7 @@ class WatchTest(fixture.CommandFixture):
         self.check(gossip("watch", *where), NO_NODE, out=b"", err=["no node is running", "--reconnect"])
         self.check(gossip("watch", "--dir", self.path("none")), NO_NODE, out=b"", err="no directory")
         for arguments, part in [(["--count", "0"], "from 1 on"), (["--count", "x"], '"x"'),
-                                (["--after", ""], "names no event"), (["more"], "too many"),
+                                (["--after", ""], "names no event"), (["more"], "takes no argument"),
                                 (["--cursor", ""], "names no file")]:
             self.check(gossip("watch", *where, *arguments), USAGE, out=b"", err=part)
         self.start(directory)
@@ -410,6 +410,7 @@ class WatchTest(fixture.CommandFixture):
 
     def test_many_watches(self):
         """They cost a turn each, and those that have gone leave no trace."""
+        self.allow_many_connections()
         directory = self.init()
         self.start(directory)
         for _ in range(3):
@@ -431,6 +432,11 @@ class WatchTest(fixture.CommandFixture):
             watch.request("GET", "/v1/wait?clock=" + gossip_token_of_nothing(directory, self))
             crowd.append(watch)
         wait_watchers(directory, 128)
+        self.assertFalse(self.asks_in_vain(directory), "waits take no place from watches")
+        for _ in range(1024):
+            watch = Connection(directory)
+            watch.request("GET", "/v1/watch")
+            crowd.append(watch)
         # Whoever comes last is refused, and everybody else is still answered.
         wait_until(lambda: self.asks_in_vain(directory), "a watch that is refused")
         self.check(gossip("clock", "--dir", directory), OK)

@@ -9,6 +9,7 @@ import http.client
 import json
 import os
 import re
+import resource
 import select
 import shutil
 import signal
@@ -191,6 +192,13 @@ class CommandFixture(unittest.TestCase):
         node = Node(directory, *arguments, **keywords)
         self.nodes.append(node)
         return node
+
+    def allow_many_connections(self):
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        if 0 <= hard < 4096:
+            self.skipTest("the system allows fewer than 4096 descriptors")
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (4096, hard))
 
     def check(self, result, code, out=None, err=None):
         """Results on stdout alone; an error is one line on stderr, and all of err stand in it."""
