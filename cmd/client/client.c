@@ -59,13 +59,15 @@ static bool is_at_work(const struct client *client)
 static bool wait_ready(struct client *client, short events)
 {
     int patience_ms = client->patience_ms > 0 ? client->patience_ms : ANSWER_MS;
-    int left_ms = client->until_ms ? timeout_until(*client->until_ms) : -1;
+    bool is_last; /* The caller's own time ends with this wait, whatever the node does. */
     int count;
 
-    do
-        count = poll_socket(client, events,
-                            left_ms >= 0 && left_ms < patience_ms ? left_ms : patience_ms);
-    while ((count < 0 && errno == EINTR) || (count == 0 && is_at_work(client)));
+    do {
+        int left_ms = client->until_ms ? timeout_until(*client->until_ms) : -1;
+
+        is_last = left_ms >= 0 && left_ms <= patience_ms;
+        count = poll_socket(client, events, is_last ? left_ms : patience_ms);
+    } while ((count < 0 && errno == EINTR) || (count == 0 && !is_last && is_at_work(client)));
     client->timed_out = count == 0;
     return count > 0;
 }

@@ -6,6 +6,7 @@ usage: cli_view_command.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choo
 
 import json
 import os
+import select
 import signal
 import subprocess
 import sys
@@ -37,6 +38,16 @@ class ViewCommandTest(SidecarFixture):
             view.terminate()
             self.assertEqual((view.communicate(timeout=PATIENCE), view.returncode), (("", ""), OK))
         self.assertFalse(os.path.exists(self.path("run")))
+
+    def test_a_run_does_not_wait_for_a_heartbeat(self):
+        self.up()
+        self.do("put", "conf/a", "1")
+        other = self.begin(READER, "GET", "/v1/view?prefix=conf/")
+        while b"current" not in other.readline():
+            pass
+        self.follow(NOTE)
+        self.await_runs("1 1")
+        self.assertEqual(select.select([other], [], [], 0)[0], [], "an older view has had its heartbeat")
 
     def test_one_run_for_each_change_of_its_values(self):
         self.up()
