@@ -5,6 +5,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/crypto.h"
+#include "gossip/base/least.h"
 #include "gossip/base/small_limits.h"
 
 /* A slot has the top 16 bits of a key's hash. Below them is a delivery number; or else KEPT, an
@@ -14,7 +15,7 @@ static constexpr unsigned AUTHOR_SHIFT = 32;
 static constexpr uint64_t KEPT = UINT64_C(1) << 47;
 
 static constexpr size_t WAYS = 8; /* One line of the processor's cache. */
-static constexpr size_t SLOTS_LEAST = SHIPPED_OR_SMALL(512, 8);
+static constexpr size_t SLOTS_LEAST = SHIPPED_OR_SMALL(8192, 8);
 static constexpr size_t SLOTS_MAX = SHIPPED_OR_SMALL(1 << 20, 32);
 
 uint64_t soles_revision(const struct gossip_node *node)
@@ -67,23 +68,22 @@ struct sole soles_find(const struct gossip_node *node, const struct soles *soles
     return (struct sole){.kept = {(uint32_t)(slot % KEPT >> AUTHOR_SHIFT), (uint32_t)slot}};
 }
 
-/* There are no more keys than stored events. A table that grows starts empty.
- * Returns false without memory. */
+/* A table that grows starts empty. So once it is half full, it grows at once to hold all keys, of
+ * which there are no more than stored events. Returns false without memory. */
 static bool make_room(const struct gossip_node *node, struct soles *soles)
 {
     uint64_t keys = node->delivery - node->floor.marks.passed + node->floor.marks.kept;
     uint64_t revision = soles_revision(node);
-    size_t count = SLOTS_LEAST;
+    size_t count = most(soles->count, SLOTS_LEAST);
 
-    if (soles->count > 0 && soles->revision == revision &&
-        (keys <= soles->count || soles->count == SLOTS_MAX))
+    if (soles->used > count / 2 && keys > count)
+        while (count < SLOTS_MAX && count < 2 * keys)
+            count *= 2;
+    if (count == soles->count && soles->revision == revision)
         return true;
-    while (count < SLOTS_MAX && count < 2 * keys)
-        count *= 2;
     free(soles->slots);
-    soles->slots = calloc(count, sizeof(*soles->slots));
+    *soles = (struct soles){.slots = calloc(count, sizeof(*soles->slots)), .revision = revision};
     soles->count = soles->slots == nullptr ? 0 : count;
-    soles->revision = revision;
     return soles->count > 0;
 }
 
@@ -92,11 +92,15 @@ void soles_note(const struct gossip_node *node, struct soles *soles, const char 
 {
     uint64_t hash = gossip_table_hash(key, strlen(key));
     uint64_t author = (uint64_t)sole.kept.author << AUTHOR_SHIFT;
+    uint64_t *slot;
 
-    if (sole.delivery < KEPT && author < KEPT && sole.kept.seq <= UINT32_MAX &&
-        make_room(node, soles))
-        *slot_of(soles, hash) = hash >> TAG_SHIFT << TAG_SHIFT |
-                                (sole.delivery > 0 ? sole.delivery : KEPT | author | sole.kept.seq);
+    if (sole.delivery >= KEPT || author >= KEPT || sole.kept.seq > UINT32_MAX ||
+        !make_room(node, soles))
+        return;
+    slot = slot_of(soles, hash);
+    soles->used += *slot == 0;
+    *slot = hash >> TAG_SHIFT << TAG_SHIFT |
+            (sole.delivery > 0 ? sole.delivery : KEPT | author | sole.kept.seq);
 }
 
 void soles_forget(struct soles *soles, const struct frame *frame)
@@ -110,6 +114,8 @@ void soles_forget(struct soles *soles, const struct frame *frame)
         return;
     hash = gossip_table_hash(key, size);
     slot = slot_of(soles, hash);
-    if (is_of(*slot, hash))
+    if (is_of(*slot, hash)) {
         *slot = 0;
+        soles->used--;
+    }
 }

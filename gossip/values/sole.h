@@ -12,6 +12,7 @@
 struct soles {
     uint64_t *slots;
     size_t count;
+    size_t used;
     uint64_t revision;
 };
 
